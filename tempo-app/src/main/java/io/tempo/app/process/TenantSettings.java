@@ -88,7 +88,8 @@ record TenantSettings(
         return new CompactionPolicy(
                 limits.compactionDisabled(),
                 limits.compactionWindow(),
-                retention(config, limits, retentionIsSet, isUnconfigured));
+                retention(config, limits, retentionIsSet, isUnconfigured),
+                overrides.forTenant(tenant).pins().maxBytes());
     }
 
     /** The retention of a tenant with these limits. */

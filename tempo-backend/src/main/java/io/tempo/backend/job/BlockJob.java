@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Work on blocks for one worker. If the job yields a block, the worker writes all its objects
@@ -60,9 +61,6 @@ public record BlockJob(
     /** Merges the indexes of the inputs into a day file. */
     public record IndexDay(LocalDate day) implements Operation {}
 
-    /** Counts traces and writes nothing. */
-    public record Count(TraceChoice traces) implements Operation {}
-
     /**
      * Evaluates whole traces and writes the ids of the matches as a list for {@link FoundTraces}.
      *
@@ -76,16 +74,10 @@ public record BlockJob(
      */
     public static List<BlockMeta> others(List<BlockMeta> inputs, List<BlockMeta> all) {
         List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
-        long start = inputs.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow();
-        long end = inputs.stream().mapToLong(BlockMeta::endNanos).max().orElseThrow();
         List<BlockMeta> others = new ArrayList<>(all);
         others.removeIf(other -> own.contains(other.blockId()));
         if (others.size() > MAX_OTHERS) {
-            others.sort(
-                    Comparator.comparingDouble(other ->
-                            Math.max(
-                                    (double) other.startNanos() - end,
-                                    (double) start - other.endNanos())));
+            others.sort(Comparator.comparingDouble(distanceFrom(inputs)));
             String tenant = inputs.getFirst().tenantId();
             WARNINGS.warn(
                     tenant,
@@ -99,6 +91,16 @@ public record BlockJob(
                 .limit(MAX_OTHERS)
                 .map(other -> other.withReplaces(List.of()))
                 .toList();
+    }
+
+    /**
+     * The nanoseconds between a block and the time range of some inputs; negative if they overlap.
+     */
+    public static ToDoubleFunction<BlockMeta> distanceFrom(List<BlockMeta> inputs) {
+        long start = inputs.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow();
+        long end = inputs.stream().mapToLong(BlockMeta::endNanos).max().orElseThrow();
+        return other ->
+                Math.max((double) other.startNanos() - end, (double) start - other.endNanos());
     }
 
     public BlockJob {

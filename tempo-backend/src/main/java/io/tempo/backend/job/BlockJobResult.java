@@ -17,11 +17,27 @@ public sealed interface BlockJobResult {
     record Rewritten(BlockMeta output) implements BlockJobResult {}
 
     /**
-     * No block was written: there was nothing to drop, or the job only counts or searches.
+     * No block was written: there was nothing to drop, or the job only searches.
      *
      * @param found the number of matching traces
      */
     record Unchanged(long found) implements BlockJobResult {}
+
+    /**
+     * A search has written its list without the fragments in some of the other blocks. The list has
+     * only traces that match whatever those blocks contain.
+     *
+     * @param found the number of listed traces
+     * @param unreadable the other blocks that could not be read, at least one
+     * @param reason describes the first failure
+     */
+    record PartlySearched(long found, List<UUID> unreadable, String reason)
+            implements BlockJobResult {
+
+        public PartlySearched {
+            unreadable = List.copyOf(unreadable);
+        }
+    }
 
     /**
      * One input is unreadable.

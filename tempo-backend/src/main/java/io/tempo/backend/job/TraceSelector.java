@@ -1,11 +1,14 @@
 package io.tempo.backend.job;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.traceql.Pipeline;
@@ -13,7 +16,9 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 
+import java.io.IOException;
 import java.time.Instant;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -100,7 +105,34 @@ public record TraceSelector(
 
     /** Whether a trace can match although none of its fragments does, or the other way round. */
     public boolean needsWholeTraces() {
-        return hasTimeRange() || (query != null && SpanRelations.needsWholeTraces(parse(query)));
+        return hasTimeRange() || relatesSpans();
+    }
+
+    /**
+     * Whether a part of a trace may match although the whole trace does not, as with {@code count()
+     * < 3}. Such a trace must not be removed while a fragment of it is unreadable.
+     */
+    public boolean relatesSpans() {
+        return query != null && SpanRelations.needsWholeTraces(parse(query));
+    }
+
+    /** This selector without the traces that begin after a time. */
+    public TraceSelector until(Instant time) {
+        Instant end = from != null && from.isAfter(time) ? from : time;
+        return to != null && to.isBefore(end)
+                ? this
+                : new TraceSelector(traceIds, query, from, end, keepLaterSpans);
+    }
+
+    /**
+     * Whether this selects a trace that is given with all its spans.
+     *
+     * @throws IOException if the spans are malformed
+     * @throws TraceQlEvaluationException if the query cannot be evaluated on them
+     */
+    public boolean selects(TracesData trace) throws IOException {
+        SpanTable table = new SpanTable(OtlpColumnAppender.columnsOf(trace.toByteArray()));
+        return table.traceCount() > 0 && !filter(_ -> List.of()).dropped(table).isEmpty();
     }
 
     private boolean hasTimeRange() {

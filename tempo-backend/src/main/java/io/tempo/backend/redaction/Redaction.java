@@ -22,8 +22,11 @@ import java.util.function.Consumer;
  * @param rewritten since when no block has the traces; null before, and again if more are found
  * @param hidden since when no process finds the traces; null likewise
  * @param done when the last copy of the traces was deleted; null before
- * @param found traces found so far; a trace counts once for each block that has it
+ * @param found traces found so far. A trace counts once for each block that has it, except in the
+ *     result of a dry run
  * @param search how far the query has been evaluated
+ * @param searchedUntil when the first search ended, if it left out damaged blocks; null otherwise.
+ *     Repeating the search, perhaps days later, must not remove the traces that have begun since
  * @param lists ids of the stored lists of the traces that the query has found
  * @param erased whether only the request's own objects remain to be deleted
  * @param problem the reason of a failure; null otherwise
@@ -42,6 +45,7 @@ public record Redaction(
         Instant done,
         long found,
         Search search,
+        Instant searchedUntil,
         List<UUID> lists,
         boolean erased,
         String problem,
@@ -66,7 +70,7 @@ public record Redaction(
         DONE
     }
 
-    /** How far a query has been evaluated. Stays {@code OPEN} for a redaction by ids alone. */
+    /** How far a query has been evaluated. Stays {@code OPEN} for ids alone, and in a dry run. */
     public enum Search {
         OPEN,
         /** Some blocks were unreadable; the search is repeated once they are repaired or gone. */
@@ -115,14 +119,25 @@ public record Redaction(
         });
     }
 
-    /** With another list of traces that the query has found. */
-    public Redaction withList(UUID list) {
-        return change(next -> next.lists.add(list));
+    /** With another list of found traces. A real redaction counts them when it removes them. */
+    public Redaction withList(UUID list, long traces) {
+        Redaction listed = change(next -> next.lists.add(list));
+        return dryRun ? listed.withFound(traces) : listed;
+    }
+
+    /** A dry run that begins to count again. */
+    public Redaction withoutLists() {
+        return withFound(-found).change(next -> next.lists.clear());
     }
 
     /** With the search at another step; the blocks are then examined again. */
     public Redaction withSearch(Search step) {
         return withFound(0).change(next -> next.search = step);
+    }
+
+    /** With the end of the first search. */
+    public Redaction withSearchedUntil(Instant time) {
+        return change(next -> next.searchedUntil = time);
     }
 
     /** With an obstacle, or without one for null. */
@@ -173,6 +188,7 @@ public record Redaction(
         next.done = done;
         next.found = found;
         next.search = search;
+        next.searchedUntil = searchedUntil;
         next.lists.addAll(lists);
         next.erased = erased;
         next.problem = problem;
@@ -190,6 +206,7 @@ public record Redaction(
         Instant done;
         long found;
         Search search = Search.OPEN;
+        Instant searchedUntil;
         final List<UUID> lists = new ArrayList<>();
         boolean erased;
         String problem;
@@ -209,6 +226,7 @@ public record Redaction(
                     done,
                     found,
                     search,
+                    searchedUntil,
                     lists,
                     erased,
                     problem,

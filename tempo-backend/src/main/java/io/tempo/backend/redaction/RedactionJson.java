@@ -31,6 +31,7 @@ final class RedactionJson {
         put(node, "rewritten", redaction.rewritten());
         flag(node, "searched", redaction.search() != Redaction.Search.OPEN);
         flag(node, "searchIncomplete", redaction.search() == Redaction.Search.INCOMPLETE);
+        put(node, "searchedUntil", redaction.searchedUntil());
         flag(node, "erased", redaction.erased());
         if (!redaction.lists().isEmpty()) {
             ArrayNode lists = node.putArray("lists");
@@ -109,6 +110,7 @@ final class RedactionJson {
                 time(node, "done"),
                 node.path("found").asLong(),
                 search,
+                time(node, "searchedUntil"),
                 lists,
                 node.path("erased").asBoolean(),
                 node.path("problem").textValue(),

@@ -7,6 +7,8 @@ import io.tempo.backend.job.TraceList;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockFiles;
@@ -14,7 +16,10 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.DateTimeException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -27,6 +32,8 @@ import java.util.UUID;
  * to the tenant's blocks, and is deleted with them. Thread-safe.
  */
 public final class RedactionSelectors {
+
+    private static final int CONCURRENT_READS = 16;
 
     private final ObjectStore objects;
 
@@ -72,6 +79,20 @@ public final class RedactionSelectors {
             }
         }
         return chosen;
+    }
+
+    /** The number of distinct traces that a redaction's search has found. Reads all into memory. */
+    public int countFound(Redaction redaction) throws IOException {
+        List<TraceIds> found = Collections.synchronizedList(new ArrayList<>());
+        Concurrently.forEach(
+                redaction.lists(),
+                CONCURRENT_READS,
+                list ->
+                        found.add(
+                                TraceIds.of(
+                                        TraceList.read(
+                                                objects, redaction.tenant(), list, _ -> true))));
+        return TraceIds.union(found).size();
     }
 
     /** Deletes the selector of a redaction, if it exists, and its version in a versioned bucket. */

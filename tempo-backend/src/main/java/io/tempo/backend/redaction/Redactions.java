@@ -4,12 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.UnsupportedConditionException;
 import io.tempo.core.storage.lease.SharedState;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,7 +109,8 @@ public final class Redactions {
             throw e;
         }
         LOG.info(
-                "redaction {} of tenant {} requested by {}: {}",
+                "{} {} of tenant {} requested by {}: {}",
+                dryRun ? "dry run of redaction" : "redaction",
                 redaction.id(),
                 tenant,
                 caller,
@@ -139,13 +142,17 @@ public final class Redactions {
      * before it reads the trace and after it has stored the copy, no redaction can have missed the
      * copy: one that is submitted later finds it in the store.
      *
+     * @param spans of the trace, as far as they are known yet
      * @return empty while a redaction may be removing the trace
      * @throws IOException if the state or a redaction's objects cannot be read
      */
-    public Optional<String> version(TenantId tenant, TraceId trace) throws IOException {
+    public Optional<String> version(TenantId tenant, TraceId trace, TracesData spans)
+            throws IOException {
         StringBuilder version = new StringBuilder();
         for (Redaction redaction : matching(r -> r.tenant().equals(tenant) && !r.dryRun())) {
-            if (redaction.done() == null && !redaction.erased() && mayRemove(redaction, trace)) {
+            if (redaction.done() == null
+                    && !redaction.erased()
+                    && mayRemove(redaction, trace, spans)) {
                 return Optional.empty();
             }
             version.append(redaction.id()).append(redaction.hidden());
@@ -153,7 +160,8 @@ public final class Redactions {
         return Optional.of(version.toString());
     }
 
-    private boolean mayRemove(Redaction redaction, TraceId trace) throws IOException {
+    private boolean mayRemove(Redaction redaction, TraceId trace, TracesData spans)
+            throws IOException {
         TraceSelector traces = redaction.traces();
         if (traces == null) {
             return true;
@@ -161,8 +169,15 @@ public final class Redactions {
         if (traces.keepLaterSpans() && redaction.hidden() != null) {
             return false;
         }
-        if (traces.needsSearch() && redaction.search() != Redaction.Search.COMPLETE) {
-            return traces.query() != null || traces.traceIds().contains(trace);
+        try {
+            // A trace that the search finds later, by other spans, loses its copy then.
+            if (traces.needsSearch()
+                    && redaction.search() != Redaction.Search.COMPLETE
+                    && traces.selects(spans)) {
+                return true;
+            }
+        } catch (IllegalArgumentException | TraceQlEvaluationException unknown) {
+            return true;
         }
         return !selectors.chosen(redaction, traces, Set.of(trace)).isEmpty();
     }

@@ -22,6 +22,7 @@ import io.tempo.core.tempopb.JobDetail;
 import io.tempo.core.tempopb.JobStatus;
 import io.tempo.core.tempopb.JobType;
 import io.tempo.core.tempopb.NextJobResponse;
+import io.tempo.core.tempopb.PartialSearch;
 import io.tempo.core.tempopb.SelectedTraces;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
 
@@ -63,7 +64,6 @@ final class BlockJobCodec {
                     encode(traces, withOthers(others, rewrite));
             case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
                     withOthers(originals, rewrite);
-            case BlockJob.Count(TraceChoice traces) -> encode(traces, rewrite.setCountOnly(true));
             case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite).setCountOnly(true).setSearch(true));
         }
@@ -139,11 +139,8 @@ final class BlockJobCodec {
         if (traces == null) {
             return others.isEmpty() ? new BlockJob.Merge() : new BlockJob.DropDuplicates(others);
         }
-        if (rewrite.getSearch()) {
-            return new BlockJob.Search(traces, others);
-        }
         return rewrite.getCountOnly()
-                ? new BlockJob.Count(traces)
+                ? new BlockJob.Search(traces, others)
                 : new BlockJob.Drop(traces, others);
     }
 
@@ -252,6 +249,14 @@ final class BlockJobCodec {
             }
             case BlockJobResult.Unchanged(long found) ->
                     update(job, JobStatus.JOB_STATUS_SUCCEEDED).setFound(found).build();
+            case BlockJobResult.PartlySearched(long found, List<UUID> blocks, String reason) -> {
+                UpdateJobStatusRequest.Builder partial =
+                        update(job, JobStatus.JOB_STATUS_FAILED).setError(reason);
+                partial.getPartialSearchBuilder()
+                        .setFound(found)
+                        .addAllUnreadable(blocks.stream().map(UUID::toString).toList());
+                yield partial.build();
+            }
             case BlockJobResult.Damaged(UUID input, String reason) ->
                     update(job, JobStatus.JOB_STATUS_FAILED)
                             .setDamagedInput(input.toString())
@@ -304,6 +309,13 @@ final class BlockJobCodec {
         if (update.hasIndexed()) {
             return new BlockJobResult.Indexed(
                     update.getIndexed().getFilesList().stream().map(BlockJobCodec::decode).toList(),
+                    update.getError());
+        }
+        if (update.hasPartialSearch()) {
+            PartialSearch search = update.getPartialSearch();
+            return new BlockJobResult.PartlySearched(
+                    search.getFound(),
+                    search.getUnreadableList().stream().map(UUID::fromString).toList(),
                     update.getError());
         }
         if (update.hasFound()) {

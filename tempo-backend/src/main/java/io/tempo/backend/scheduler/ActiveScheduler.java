@@ -13,6 +13,7 @@ import io.tempo.backend.scheduler.redaction.RedactionRun;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.retention.DiskSpace;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
+import io.tempo.backend.scheduler.retention.PinRenewal;
 import io.tempo.backend.scheduler.retention.Retention;
 import io.tempo.backend.scheduler.retention.RetentionHolds;
 import io.tempo.backend.scheduler.state.BlockFailure;
@@ -74,6 +75,7 @@ final class ActiveScheduler {
     private final RetentionHolds holds;
     private final ExpiredBlocks expired;
     private final DiskSpace disk;
+    private final PinRenewal pins;
     private volatile boolean ready;
 
     /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
@@ -122,6 +124,7 @@ final class ActiveScheduler {
                                 jobLock));
         this.retention = new Retention(stateStore, context, expired, holds, redactions);
         this.disk = new DiskSpace(stateStore, context, expired);
+        this.pins = new PinRenewal(stateStore, context, expired, redactions);
         this.since = context.clocks().nanos();
     }
 
@@ -359,6 +362,7 @@ final class ActiveScheduler {
                     }
                 }
                 case BlockJobResult.Unchanged(long found) -> unchanged(job, found);
+                case BlockJobResult.PartlySearched search -> partlySearched(job, search);
                 case BlockJobResult.Damaged(UUID input, String reason) ->
                         fail(job, List.of(input), "block " + input + " cannot be read: " + reason);
                 case BlockJobResult.Oversized(List<UUID> inputs, String reason) ->
@@ -437,8 +441,9 @@ final class ActiveScheduler {
         if (found == 0 || job.redaction() == null) {
             stateStore.changeNowStoreLater(state -> state.without(job));
         } else {
+            // Only searches report traces without rewriting a block.
             stateStore.change(state ->
-                    state.without(job).with(job.redaction(), r -> withFound(r, job, found)));
+                    state.without(job).with(job.redaction(), r -> r.withList(job.output(), found)));
         }
         if (stateStore.state().openRedactions().stream()
                 .anyMatch(r -> r.dryRun() && r.id().equals(job.redaction()))) {
@@ -454,6 +459,18 @@ final class ActiveScheduler {
         ended(job, true, "%,d traces found, nothing written".formatted(found));
     }
 
+    /** Ends a search that is done with its input, but could not read some neighbouring blocks. */
+    private void partlySearched(RunningJob job, BlockJobResult.PartlySearched search)
+            throws IOException {
+        // Many searches meet the same block, which must not lengthen its back-off each time.
+        List<UUID> newlyFailed = new ArrayList<>(search.unreadable());
+        newlyFailed.removeAll(stateStore.state().excluded(context.clocks().now()));
+        List<BlockFailure> failures = failures(job, newlyFailed, search.reason());
+        stateStore.change(state -> state.with(failures));
+        redactions.markUnsearched(job.redaction(), search.unreadable());
+        unchanged(job, search.found());
+    }
+
     /** Ends a merge that was refused. Its other inputs are planned again without back-off. */
     private void keepApart(RunningJob job, List<UUID> blocks, String reason) throws IOException {
         stateStore.change(state -> state.without(job));
@@ -464,12 +481,6 @@ final class ActiveScheduler {
                 blocks,
                 job.tenant(),
                 reason);
-    }
-
-    private static Redaction withFound(Redaction redaction, RunningJob job, long found) {
-        // Outside a dry run, only searches report traces without rewriting a block.
-        Redaction listed = redaction.withList(job.output());
-        return redaction.dryRun() ? listed.withFound(found) : listed;
     }
 
     /** False if it has failed. */
@@ -513,12 +524,7 @@ final class ActiveScheduler {
      * @param blamed blocks to exclude from jobs for a while
      */
     private void fail(RunningJob job, List<UUID> blamed, String reason) throws IOException {
-        Instant now = context.clocks().now();
-        List<BlockFailure> failures = new ArrayList<>();
-        for (UUID block : blamed) {
-            BlockFailure before = stateStore.state().failure(block).orElse(null);
-            failures.add(BlockFailure.after(before, job.tenant(), block, now, reason));
-        }
+        List<BlockFailure> failures = failures(job, blamed, reason);
         stateStore.change(state -> state.without(job).with(failures));
         ended(job, false, reason);
         if (job.kind() == JobKind.RETENTION) {
@@ -538,6 +544,16 @@ final class ActiveScheduler {
                     failure.tenant(),
                     failure.until());
         }
+    }
+
+    private List<BlockFailure> failures(RunningJob job, List<UUID> blamed, String reason) {
+        Instant now = context.clocks().now();
+        List<BlockFailure> failures = new ArrayList<>();
+        for (UUID block : blamed) {
+            BlockFailure before = stateStore.state().failure(block).orElse(null);
+            failures.add(BlockFailure.after(before, job.tenant(), block, now, reason));
+        }
+        return failures;
     }
 
     private void ended(RunningJob job, boolean succeeded, String outcome) {
@@ -624,8 +640,9 @@ final class ActiveScheduler {
         disk.makeRoom();
     }
 
-    /** Makes a pass of retention. */
+    /** Makes a pass of retention, after copying the spans that pins must keep. */
     void retain() throws IOException {
+        pins.run();
         retention.run();
     }
 

@@ -39,7 +39,6 @@ import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -91,11 +90,7 @@ public final class BlockRewriter {
                     case BlockJob.DropDuplicates _ -> true;
                     case BlockJob.Drop drop -> !drop.others().isEmpty();
                     case BlockJob.Search search -> !search.others().isEmpty();
-                    case BlockJob.Merge _,
-                            BlockJob.Count _,
-                            BlockJob.IndexBlocks _,
-                            BlockJob.IndexDay _ ->
-                            false;
+                    case BlockJob.Merge _, BlockJob.IndexBlocks _, BlockJob.IndexDay _ -> false;
                 };
         return assembles ? ASSEMBLED_BYTES : 0;
     }
@@ -113,6 +108,7 @@ public final class BlockRewriter {
         BlockJobResult result = attempt(job, memory, pace);
         if (result instanceof BlockJobResult.Rewritten
                 || result instanceof BlockJobResult.Unchanged
+                || result instanceof BlockJobResult.PartlySearched
                 || result instanceof BlockJobResult.Oversized) {
             return result;
         }
@@ -149,9 +145,14 @@ public final class BlockRewriter {
                         dropDuplicates(job, inputs, originals, memory);
                 case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
                         drop(job, inputs, filter(job, traces, others), memory);
-                case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
-                        search(job, inputs, filter(job, traces, others));
+                        new BlockSearch(
+                                        store,
+                                        job,
+                                        inputs,
+                                        traces,
+                                        some -> filter(job, traces, some))
+                                .run(others);
                 case BlockJob.IndexBlocks _, BlockJob.IndexDay _ ->
                         throw new IllegalArgumentException(
                                 "expected a job that rewrites blocks, got an index job");
@@ -264,32 +265,8 @@ public final class BlockRewriter {
         return new BlockJobResult.Unchanged(found);
     }
 
-    private BlockJobResult search(BlockJob job, List<BlockReader> inputs, DropFilter filter)
-            throws IOException {
-        List<TraceId> found = new ArrayList<>();
-        for (BlockReader input : inputs) {
-            try {
-                count(
-                        input,
-                        table -> {
-                            BitSet matching = filter.dropped(table);
-                            matching.stream().mapToObj(table::traceId).forEach(found::add);
-                            return matching;
-                        });
-            } catch (IOException e) {
-                return failure(
-                        e,
-                        new BlockJobResult.Damaged(
-                                input.meta().blockId(), FileFailure.describe(e)));
-            }
-        }
-        if (!found.isEmpty()) {
-            TraceList.write(store.objects(), job.tenant(), job.output(), found);
-        }
-        return new BlockJobResult.Unchanged(found.size());
-    }
-
-    private static long count(BlockReader input, DropFilter filter) throws IOException {
+    /** The number of a block's traces that a filter selects. */
+    static long count(BlockReader input, DropFilter filter) throws IOException {
         long found = 0;
         for (int group = 0; group < input.rowGroupCount(); group++) {
             if (Thread.interrupted()) {
@@ -300,15 +277,20 @@ public final class BlockRewriter {
         return found;
     }
 
-    /** Maps an interrupt, but not a time-out, to {@code Returned}. */
-    private static BlockJobResult failure(IOException e, BlockJobResult unlessInterrupted) {
+    /** Maps an interrupt to {@code Returned}. */
+    static BlockJobResult failure(IOException e, BlockJobResult unlessInterrupted) {
+        return isInterrupt(e) ? new BlockJobResult.Returned() : unlessInterrupted;
+    }
+
+    /** Whether an interrupt has caused a failure. A time-out does not count. */
+    static boolean isInterrupt(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause.getClass() == InterruptedIOException.class
                     || cause instanceof ClosedByInterruptException) {
-                return new BlockJobResult.Returned();
+                return true;
             }
         }
-        return unlessInterrupted;
+        return false;
     }
 
     private BlockSpec spec(BlockJob job) {

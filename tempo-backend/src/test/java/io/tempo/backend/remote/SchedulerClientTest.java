@@ -115,8 +115,9 @@ class SchedulerClientTest {
                                 new ExpiredTraces(List.of(errors), true),
                                 List.of(meta(1), meta(3))),
                         new BlockJob.Drop(new TraceSelector(ids, null, null, NOW)),
-                        new BlockJob.Count(
-                                new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null)),
+                        new BlockJob.Search(
+                                new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null),
+                                List.of()),
                         new BlockJob.Search(
                                 new TraceSelector(List.of(), "{ }", null, null),
                                 List.of(meta(1), meta(3))),
@@ -146,6 +147,7 @@ class SchedulerClientTest {
                         new BlockJobResult.Rewritten(meta(3)),
                         new BlockJobResult.Rewritten(null),
                         new BlockJobResult.Unchanged(0),
+                        new BlockJobResult.PartlySearched(3, List.of(UUID.randomUUID()), "torn"),
                         new BlockJobResult.Damaged(UUID.randomUUID(), "torn"),
                         new BlockJobResult.Oversized(List.of(UUID.randomUUID()), "40 MiB"),
                         new BlockJobResult.Indexed(List.of(), ""),

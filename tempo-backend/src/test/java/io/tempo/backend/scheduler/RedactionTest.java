@@ -111,6 +111,23 @@ class RedactionTest {
         assertThat(simulation.spans()).containsExactly(1L);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDryRunCountsASplitAndPinnedTraceOnce(boolean isByQuery) throws IOException {
+        simulation.block(1, 11, 21);
+        simulation.block(2, 12);
+        simulation.pin(1);
+        simulation.pin(31);
+        Simulation.Server server = ready();
+
+        Redaction count = submit(server, isByQuery ? query("{ }") : ids(1, 2, 3, 4, 5), true);
+        run(server);
+
+        assertThat(now(server, count).state()).isEqualTo(State.DONE);
+        assertThat(now(server, count).found()).isEqualTo(4);
+        assertThat(simulation.objects.list("tenant/")).noneMatch(o -> o.key().endsWith("/traces"));
+    }
+
     @Test
     void aQueryIsAboutWholeTraces() throws IOException {
         // Trace 2 has a span in each block, which alone would be one of a single span.

@@ -63,7 +63,8 @@ class SchedulerStateJsonTest {
                         List.of(
                                 byIds,
                                 byIds.withTraces(ids).withFound(3).rewrittenAt(NOW).hiddenAt(NOW),
-                                byIds.withList(id(8))
+                                byIds.withList(id(8), 1)
+                                        .withSearchedUntil(Instant.EPOCH)
                                         .withSearch(Redaction.Search.INCOMPLETE)
                                         .withWaitingFor("a")
                                         .withWarning("b")

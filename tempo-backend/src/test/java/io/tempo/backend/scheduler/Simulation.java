@@ -1,6 +1,9 @@
 package io.tempo.backend.scheduler;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.redaction.RecentSpans;
@@ -28,13 +31,18 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.search.TraceHeadline;
 import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
 import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
@@ -52,6 +60,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /** Processes that maintain the blocks of one store, without threads and with simulated time. */
 final class Simulation {
@@ -221,12 +230,36 @@ final class Simulation {
     }
 
     BlockMeta block(TenantId tenant, Instant end, long... spans) throws IOException {
+        return write(tenant, new UUID(0, ++blocks), columns(end, spans));
+    }
+
+    /** The spans of one trace that ended just now, as {@link #block} stores them. */
+    TracesData otlp(long... spans) {
+        int[] all = IntStream.range(0, spans.length).toArray();
+        return TraceEncoder.toTrace(columns(clock.instant(), spans), all, 0, all.length);
+    }
+
+    /** Pins the spans of one trace that ended just now. */
+    Pin pin(long... spans) throws IOException {
+        TraceId trace = new TraceId(0, spans[0] / 10 + 1);
+        ObjectNode description =
+                TraceHeadline.of(trace, otlp(spans))
+                        .put("pinnedUnixMs", clock.millis())
+                        .put("note", "INC-1")
+                        .put("pinnedBy", "ada");
+        PinStore pins = store().pins();
+        Pin pin = pins.write(TENANT, trace, description, otlp(spans));
+        pins.commit(pin);
+        return pin;
+    }
+
+    private static SpanColumns columns(Instant end, long... spans) {
         TestSpans data = new TestSpans();
         long nanos = end.getEpochSecond() * 1_000_000_000L;
         for (long span : spans) {
             data.begin(span / 10 + 1, span, 0).time(nanos - 1_000_000, 1_000_000).end();
         }
-        return write(tenant, new UUID(0, ++blocks), data.columns());
+        return data.columns();
     }
 
     BlockMeta write(TenantId tenant, UUID id, SpanColumns columns) throws IOException {

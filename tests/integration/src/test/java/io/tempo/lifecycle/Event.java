@@ -45,9 +45,12 @@ enum Event {
     REDACT_USER(2, model -> model.redactions.redactUser()),
     REDACT_LOGGING_SERVICE(2, model -> model.redactions.redactLoggingService()),
     CLEAR(1, model -> model.redactions.clear()),
+    REDACT_BESIDE_DAMAGED_BLOCK(1, model -> model.redactions.redactBesideDamagedBlock()),
     AWAIT_REDACTIONS(3, model -> model.redactions.awaitAll()),
 
     PIN(4, model -> model.pins.pin()),
+    PIN_BEFORE_LATE_SPAN(2, model -> model.pins.pinBeforeLateSpan(false)),
+    REMOVE_PIN_AFTER_LATE_SPAN(1, model -> model.pins.pinBeforeLateSpan(true)),
     UNPIN(1, model -> model.pins.unpin()),
     REDACT_PINNED(2, model -> model.pins.redactPinned()),
     PIN_DURING_REDACTION(2, model -> model.pins.pinDuringRedaction()),

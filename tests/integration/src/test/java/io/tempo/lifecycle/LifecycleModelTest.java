@@ -90,9 +90,9 @@ class LifecycleModelTest {
             """
             PIN_DURING_REDACTION:1, PIN_DURING_REDACTION:2, PIN_DURING_REDACTION:3,
             PIN_DURING_REDACTION:4, PIN_DURING_REDACTION:5, PIN_DURING_REDACTION:6,
-            AWAIT_REDACTIONS, PIN_DURING_OTHER_CHANGES:1, CHECK_AT_REST, UNPIN, PIN:1, PIN:2, KILL,
-            PASS_UNTIL_ALL_HAS_EXPIRED, CHECK_AT_REST, REDACT_PINNED:1, REDACT_PINNED:2,
-            CHECK_AT_REST, PIN:3, CLEAR:1, CHECK_AT_REST\
+            AWAIT_REDACTIONS, PIN_DURING_OTHER_CHANGES:1, CHECK_AT_REST, UNPIN, PIN:1, PIN:2,
+            REMOVE_PIN_AFTER_LATE_SPAN:1, PIN_BEFORE_LATE_SPAN:1, KILL, PASS_UNTIL_ALL_HAS_EXPIRED,
+            CHECK_AT_REST, REDACT_PINNED:1, REDACT_PINNED:2, CHECK_AT_REST, PIN:3, CLEAR:1, CHECK_AT_REST\
             """;
 
     private final ScenarioRunner runner = new ScenarioRunner();
@@ -147,7 +147,9 @@ class LifecycleModelTest {
                 "MONOLITHIC,1," + PIN_EVENTS,
                 Mechanism.PIN_AFTER_RETENTION,
                 Mechanism.REDACTION_WITHIN_A_PINNING,
-                Mechanism.ABANDONED_PIN);
+                Mechanism.ABANDONED_PIN,
+                Mechanism.RENEWED_PIN);
+        check("MONOLITHIC,1,REDACT_BESIDE_DAMAGED_BLOCK:1", Mechanism.REDACTION_BESIDE_DAMAGE);
         assertThat(runner.coverage.happened()).contains(Event.values());
     }
 
@@ -188,6 +190,17 @@ class LifecycleModelTest {
                 mode + ",1," + PIN_EVENTS,
                 Mechanism.PIN_AFTER_RETENTION,
                 Mechanism.REDACTION_WITHIN_A_PINNING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FOLDER,2", "BUCKET_LOG,1", "MICROSERVICES,1"})
+    @FullSuite
+    void damagedBlockHoldsUpARedactionOnlyForItself(String deployment) throws IOException {
+        check(
+                deployment
+                        + ",REDACT_BESIDE_DAMAGED_BLOCK:1,PIN_BEFORE_LATE_SPAN:1,REDACT_BESIDE_DAMAGED_BLOCK:2,CHECK_AT_REST",
+                Mechanism.REDACTION_BESIDE_DAMAGE,
+                Mechanism.RENEWED_PIN);
     }
 
     @Test

@@ -121,6 +121,50 @@ final class PinEvents {
                 });
     }
 
+    /**
+     * A span arrives after its trace was pinned.
+     *
+     * @param isRemoved whether the trace is unpinned or redacted about when the pin is renewed
+     */
+    void pinBeforeLateSpan(boolean isRemoved) {
+        model.redactions.awaitAll();
+        ModelTrace trace = newTrace(makeRoom());
+        pin(trace, someApi());
+        model.run(model.random.nextInt(20));
+        ModelSpan late = model.traffic.laterCall(trace, model.now().minusSeconds(2), model.random);
+        model.senders.send(List.of(late));
+        model.flush();
+        model.runSomeSteps();
+        if (isRemoved && model.random.nextBoolean()) {
+            unpin(trace);
+        } else if (isRemoved) {
+            redact(trace);
+        }
+        model.runFor(Duration.ofMinutes(12)); // the scheduler lists the pin and the block
+        if (!pinned.containsKey(trace) && !model.keys(folder(trace)).isEmpty()) {
+            throw new AssertionError("pinned again: " + model.keys(folder(trace)));
+        }
+        if (keeps(trace.root())) {
+            // The checks after retention then show that the pin has it.
+            pinned.get(trace).add(late);
+            model.coverage.addIf(
+                    model.storage.holders().get(late.value).stream()
+                            .anyMatch(key -> key.startsWith(folder(trace))),
+                    Mechanism.RENEWED_PIN);
+        }
+    }
+
+    /** Pins a trace after making room for it, and returns whether that has succeeded. */
+    boolean tryPin(ModelTrace trace) {
+        makeRoom(trace.tenant);
+        pin(trace, someApi());
+        return keeps(trace.root());
+    }
+
+    boolean hasObjects(ModelTrace trace) {
+        return !model.keys(folder(trace)).isEmpty();
+    }
+
     private ModelTrace newTrace(String tenant) {
         List<ModelSpan> spans = model.senders.newRequests(tenant, 1);
         model.senders.send(spans);
@@ -134,7 +178,10 @@ final class PinEvents {
 
     /** Returns a tenant that has room for a pin. */
     private String makeRoom() {
-        String tenant = model.someTenant();
+        return makeRoom(model.someTenant());
+    }
+
+    private String makeRoom(String tenant) {
         for (ModelTrace trace : List.copyOf(pinned.keySet())) {
             if (trace.tenant.equals(tenant) && count(tenant, SPANS) >= MAX_PINS - 1) {
                 unpin(trace);
@@ -199,10 +246,15 @@ final class PinEvents {
     }
 
     private long count(String tenant, String object) {
-        return model.keys("@pins/" + tenant + "/").stream().filter(k -> k.endsWith(object)).count();
+        // The versions of a renewed pin differ only in the second half of their IDs.
+        return model.keys("@pins/" + tenant + "/").stream()
+                .filter(key -> key.endsWith(object))
+                .map(key -> key.replaceFirst("-[0-9a-f]{4}-[0-9a-f]{12}\\.", ""))
+                .distinct()
+                .count();
     }
 
-    private static List<String> lookUp(Client api, ModelTrace trace) {
+    static List<String> lookUp(Client api, ModelTrace trace) {
         Response response = api.get("/api/v2/traces/" + trace.id, "log_records", "spans");
         return StoredValues.valuesIn(response.body().replace("no item v", ""));
     }

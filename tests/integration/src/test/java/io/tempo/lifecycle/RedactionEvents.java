@@ -156,6 +156,72 @@ final class RedactionEvents {
         model.senders.send(later);
     }
 
+    /**
+     * A query matches two traces. The matching span of one is in a damaged block, and its later
+     * span in another block. The other trace is pinned, and must go before the block is repaired.
+     */
+    void redactBesideDamagedBlock() {
+        awaitAll();
+        model.store.awaitRepairs();
+        prepare();
+        String tenant = model.someTenant();
+        ModelSpan hidden = sendRequest(tenant);
+        model.flush();
+        model.run(2);
+        List<String> blocks =
+                new ArrayList<>(StorageChecks.blocks(model.storage.holders(), hidden));
+        blocks.removeIf(folder -> !model.exists(folder + "meta.json"));
+        model.hasEffect = blocks.size() == 1;
+        if (!model.hasEffect) {
+            return;
+        }
+        String data = blocks.getFirst() + "data.parquet";
+        byte[] intact = model.read(data);
+        model.deployment.storage().write(data, new byte[intact.length]);
+        model.senders.send(
+                List.of(
+                        model.traffic.laterCall(
+                                hidden.trace, model.now().minusSeconds(2), model.random)));
+        ModelSpan readable = sendRequest(tenant);
+        ModelSpan unrelated = sendRequest(tenant);
+        boolean canPin = model.pins.tryPin(readable.trace);
+        ObjectNode request = JsonNodeFactory.instance.objectNode();
+        request.put("query", "{ span.value =~ \"%s|%s\" }".formatted(hidden.value, readable.value));
+        if (model.random.nextBoolean()) {
+            request.put(
+                    "start", Instant.EPOCH.toString()); // searches then read their neighbours too
+        }
+        submit(tenant, request, span -> span.equals(hidden) || span.equals(readable));
+
+        for (int tick = 0;
+                model.pins.hasObjects(readable.trace)
+                        || !PinEvents.lookUp(api(tenant), readable.trace).isEmpty();
+                tick++) {
+            if (tick == MAX_TICKS_UNTIL_DONE) {
+                throw new AssertionError("held up by a damaged block: " + readable);
+            }
+            model.run(1);
+        }
+        if (canPin && !model.pins.tryPin(unrelated.trace)) {
+            throw new AssertionError("cannot be pinned beside a damaged block: " + unrelated);
+        }
+        follow();
+        if (!areOpen()) {
+            throw new AssertionError("done beside a damaged block: " + data);
+        }
+        model.coverage.add(Mechanism.REDACTION_BESIDE_DAMAGE);
+        model.deployment.storage().write(data, intact);
+        model.oracle.hinderUntil(model.now().plus(Model.LONG_TICK));
+        awaitAll();
+    }
+
+    /** Returns the root span. */
+    private ModelSpan sendRequest(String tenant) {
+        List<ModelSpan> spans = model.senders.newRequests(tenant, 1);
+        model.senders.send(spans);
+        return spans.getFirst();
+    }
+
     private void redact(String query, Predicate<ModelSpan> matches) {
         prepare();
         submit(

@@ -7,12 +7,9 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.RedactionSelectors;
-import io.tempo.core.block.merge.DropFilter;
-import io.tempo.core.columns.SpanTable;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.pins.Pin;
@@ -59,14 +56,13 @@ final class RedactedPins {
     /** Finds the pinned traces that the redaction selects, each with the spans of all its pins. */
     Found search() throws IOException {
         Found found = new Found(new ArrayList<>(), new ArrayList<>());
-        DropFilter filter = traces.filter(_ -> List.of());
         Set<TraceId> named = Set.copyOf(traces.traceIds());
         for (List<Pin> ofTrace :
                 pins.list(tenant).stream().collect(groupingBy(Pin::trace)).values()) {
             TraceId trace = ofTrace.getFirst().trace();
             try {
                 if ((traces.query() != null || named.contains(trace))
-                        && (!traces.needsSearch() || matches(ofTrace, filter))) {
+                        && (!traces.needsSearch() || matches(ofTrace))) {
                     found.traces.add(trace);
                 }
             } catch (IOException | TraceQlEvaluationException e) {
@@ -78,15 +74,13 @@ final class RedactedPins {
         return found;
     }
 
-    private boolean matches(List<Pin> ofTrace, DropFilter filter) throws IOException {
+    private boolean matches(List<Pin> ofTrace) throws IOException {
         if (!verdicts.containsKey(ofTrace)) {
             TraceCombiner combiner = new TraceCombiner(0);
             for (Pin pin : ofTrace) {
                 combiner.add(TracesData.parseFrom(pins.otlp(pin).orElse(new byte[0])));
             }
-            TracesData trace = combiner.copy();
-            SpanTable table = new SpanTable(OtlpColumnAppender.columnsOf(trace.toByteArray()));
-            verdicts.put(ofTrace, table.traceCount() > 0 && !filter.dropped(table).isEmpty());
+            verdicts.put(ofTrace, traces.selects(combiner.copy()));
         }
         return verdicts.get(ofTrace);
     }

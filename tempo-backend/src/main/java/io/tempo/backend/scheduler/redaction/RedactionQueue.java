@@ -77,6 +77,14 @@ public final class RedactionQueue implements OpenRedactions {
         }
     }
 
+    /** Records that a redaction's search has left out the fragments in some blocks. */
+    public void markUnsearched(UUID redaction, Collection<UUID> blocks) {
+        RedactionRun run = runs.get(redaction);
+        if (run != null) {
+            run.unsearched().addAll(blocks);
+        }
+    }
+
     /** A block has replaced others; it is clean if all of them were. */
     public void replaced(Collection<UUID> inputs, UUID output) {
         runs.values().forEach(run -> run.replaced(inputs, output));
@@ -144,7 +152,12 @@ public final class RedactionQueue implements OpenRedactions {
         if (redaction.erased()) {
             deleteOwnObjects(redaction);
             change(redaction, r -> r.doneAt(context.clocks().now()));
-            LOG.info("redaction {} is done: {} traces", redaction.id(), redaction.found());
+            LOG.info(
+                    redaction.dryRun()
+                            ? "dry run of redaction {} has counted {} traces, and removed nothing"
+                            : "redaction {} is done: {} traces",
+                    redaction.id(),
+                    redaction.found());
         } else if (run != null) {
             return run.advance(redaction);
         } else {
@@ -173,7 +186,8 @@ public final class RedactionQueue implements OpenRedactions {
             change(redaction, r -> r.withTraces(null));
         }
         if (redaction.dryRun() && redaction.found() > 0) { // all blocks are counted again
-            change(redaction, r -> r.withFound(-r.found()));
+            change(redaction, Redaction::withoutLists);
+            deleteLists(redaction);
         }
         runs.put(redaction.id(), new RedactionRun(parts, redaction, traces));
     }
@@ -184,10 +198,14 @@ public final class RedactionQueue implements OpenRedactions {
         deleteOwnObjects(redaction);
     }
 
-    private void deleteOwnObjects(Redaction redaction) throws IOException {
+    private void deleteLists(Redaction redaction) throws IOException {
         for (UUID list : redaction.lists()) {
             context.store().delete(redaction.tenant(), list);
         }
+    }
+
+    private void deleteOwnObjects(Redaction redaction) throws IOException {
+        deleteLists(redaction);
         new EarlierBlocks(context.store().objects(), redaction).delete();
         selectors.delete(redaction);
     }

@@ -1,11 +1,14 @@
 package io.tempo.backend.scheduler.redaction;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.TraceList;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.Search;
+import io.tempo.backend.redaction.RedactionSelectors;
 import io.tempo.backend.scheduler.index.IndexScheduler;
 import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
@@ -33,6 +36,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +58,9 @@ import java.util.stream.Collectors;
  *   <li>no block, index or day file has the traces: the state is {@code done}.
  * </ol>
  *
+ * <p>A damaged block or pin holds up steps 4 and 5. Steps 2 and 3 go on without it, and are
+ * repeated when it is repaired or gone.
+ *
  * <p>Step 5 also waits for as long as live-stores normally keep a block, because their reports of
  * dropped spans can be incomplete. A live-store in a new consumer group reads old records again.
  *
@@ -66,6 +73,9 @@ public final class RedactionRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionRun.class);
 
+    /** A dry run can tell this many found traces apart, in a third of the heap. */
+    private static final long MAX_DISTINCT_TRACES = Runtime.getRuntime().maxMemory() / 256;
+
     private final Parts parts;
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
@@ -73,8 +83,14 @@ public final class RedactionRun {
     private final TenantId tenant;
     private final TraceSelector traces;
 
-    /** Blocks that the current step is done with: searched, counted, or without the traces. */
+    /** Blocks that the current step is done with: searched, or without the traces. */
     private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
+
+    /** Blocks that the search could not read. Their jobs remain searches in the later steps. */
+    private final Set<UUID> unsearched = ConcurrentHashMap.newKeySet();
+
+    /** How many blocks and pins the last search has left out. */
+    private int gaps;
 
     /** Stays empty and incomplete unless the redaction has {@code keepLaterSpans}. */
     private final EarlierBlocks earlier;
@@ -86,6 +102,9 @@ public final class RedactionRun {
 
     private final RedactedPins pins;
     private boolean hasSearchedPins;
+
+    /** Whether the pins of the traces found so far were deleted while the redaction is blocked. */
+    private boolean hasDeletedPins;
 
     /** Why the last search of pins is incomplete. */
     private List<String> unreadablePins = List.of();
@@ -153,14 +172,25 @@ public final class RedactionRun {
         return clean;
     }
 
-    boolean isSearching(Redaction redaction) {
-        return traces.needsSearch() && redaction.search() == Search.OPEN;
+    Set<UUID> unsearched() {
+        return unsearched;
+    }
+
+    private boolean isSearching(Redaction redaction) {
+        return (traces.needsSearch() || redaction.dryRun()) && redaction.search() == Search.OPEN;
     }
 
     /** The next block that needs a job; empty if there is none for now. */
     Optional<BlockMeta> nextBlock(Redaction redaction, Set<UUID> excluded) throws IOException {
         // Queries are about whole traces, and counts must be complete.
-        if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
+        if (redaction.erased() || (!settled && isSearching(redaction))) {
+            return Optional.empty();
+        }
+        // Without its meta, nothing tells which traces have further spans in a missing block.
+        if (!context.blocks().known(tenant).missing().isEmpty()
+                && (isSearching(redaction) || !unsearched.isEmpty())
+                && !redaction.dryRun()
+                && traces.relatesSpans()) {
             return Optional.empty();
         }
         return unexamined(context.blocks().blocks(tenant)).stream()
@@ -170,17 +200,22 @@ public final class RedactionRun {
 
     /** The job that a block needs in the current step. */
     BlockJob.Operation operation(Redaction redaction, BlockMeta block) throws IOException {
-        if (isSearching(redaction)) {
+        if (isSearching(redaction) || unsearched.contains(block.blockId())) {
+            TraceSelector selector = selectorFor(block, redaction);
             List<BlockMeta> all =
-                    traces.needsWholeTraces()
+                    selector.needsWholeTraces()
                             ? parts.expired().withLive(tenant, context.blocks().blocks(tenant))
                             : List.of();
-            return new BlockJob.Search(traces, BlockJob.others(List.of(block), all));
+            return new BlockJob.Search(selector, BlockJob.others(List.of(block), all));
         }
-        if (traces.needsSearch()) {
-            return new BlockJob.Drop(new FoundTraces(redaction.lists()));
-        }
-        return redaction.dryRun() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
+        return new BlockJob.Drop(
+                traces.needsSearch() ? new FoundTraces(redaction.lists()) : traces);
+    }
+
+    /** Older blocks keep the plain selector, since a sender's clock may date a trace later. */
+    private TraceSelector selectorFor(BlockMeta block, Redaction redaction) {
+        Instant until = redaction.searchedUntil();
+        return until != null && block.endTime().isAfter(until) ? traces.until(until) : traces;
     }
 
     private List<BlockMeta> unexamined(TenantBlocks blocks) throws IOException {
@@ -205,7 +240,7 @@ public final class RedactionRun {
         if (obstacle.isPresent()) {
             return obstacle;
         }
-        if (!hasSearchedPins && (isSearching(redaction) || redaction.dryRun())) {
+        if (!hasSearchedPins && isSearching(redaction)) {
             searchPins(redaction);
             return Optional.empty();
         }
@@ -213,53 +248,75 @@ public final class RedactionRun {
             unreadablePins = pins.search().unreadable();
         }
         KnownBlocks known;
+        List<BlockFailure> failed;
         boolean examined;
         synchronized (parts.jobLock()) {
             // One snapshot: a block that goes missing or returns is either listed or missing in it.
             known = context.blocks().known(tenant);
-            examined = isExamined(redaction, known);
+            List<BlockMeta> left = unexamined(known.blocks());
+            failed = failures(left);
+            // A job that has ended since the redaction was read may have found more.
+            examined =
+                    left.size() == failed.size()
+                            && !stateStore.state().hasWorkOf(id)
+                            && stateStore.state().redactions().contains(redaction)
+                            && (redaction.dryRun() || !changeStep(redaction, known, failed));
         }
-        if (!known.missing().isEmpty()) {
-            // Other processes may know the missing blocks, and find the traces there.
-            return Optional.of(Redaction.BLOCKED + describe(known.missing()));
+        if (examined && redaction.dryRun()) {
+            finishCount(redaction, known, failed);
+            return Optional.empty();
         }
-        if (examined && !unreadablePins.isEmpty()) {
-            return Optional.of(Redaction.BLOCKED + unreadablePins.getFirst());
+        Optional<String> damage = damage(known, failed, examined);
+        if (examined && damage.isPresent() && !hasDeletedPins && redaction.rewritten() == null) {
+            deletePins(redaction, _ -> true);
+            hasDeletedPins = true;
         }
-        if (examined) {
-            noteEarlierBlocks();
+        // Other processes may know the missing blocks, and find the traces there.
+        if (known.missing().isEmpty()) {
+            if (examined) {
+                noteEarlierBlocks();
+            }
+            if (context.recent().isMonolithic() && (examined || redaction.rewritten() != null)) {
+                deleteBlocksWithoutSuccessor();
+            }
         }
-        if (context.recent().isMonolithic() && (examined || redaction.rewritten() != null)) {
-            deleteBlocksWithoutSuccessor();
+        if (damage.isPresent()) {
+            return Optional.of(Redaction.BLOCKED + damage.get());
         }
         if (!examined) {
             // Blocks of new spans are examined all the time; that does not change the obstacle.
-            String before = redaction.rewritten() == null ? null : redaction.waitingFor();
-            return failures(unexamined(known.blocks())).stream()
-                    .findFirst()
-                    .map(failure ->
-                            "%sa job on block %s failed, will retry: %s"
-                                    .formatted(
-                                            Redaction.BLOCKED, failure.block(), failure.reason()))
-                    .or(() -> Optional.ofNullable(before));
+            return Optional.ofNullable(
+                    redaction.rewritten() == null ? null : redaction.waitingFor());
         }
         return redaction.hidden() == null || redaction.rewritten() == null
                 ? hide(redaction)
                 : erase(redaction, own);
     }
 
+    /** Describes a block or pin that cannot be read or rewritten. */
+    private Optional<String> damage(
+            KnownBlocks known, List<BlockFailure> failed, boolean examined) {
+        if (!known.missing().isEmpty()) {
+            return Optional.of(describe(known.missing()));
+        }
+        if (!failed.isEmpty()) {
+            return Optional.of(
+                    "a job on block %s failed, will retry: %s"
+                            .formatted(failed.getFirst().block(), failed.getFirst().reason()));
+        }
+        return examined ? unreadablePins.stream().findFirst() : Optional.empty();
+    }
+
     /** Adds the matching pinned traces to those found in blocks, so that both lose them all. */
     private void searchPins(Redaction redaction) throws IOException {
         RedactedPins.Found found = pins.search();
-        if (redaction.dryRun()) {
-            if (!found.unreadable().isEmpty()) {
-                warn(redaction, found.unreadable().getFirst());
-            }
-            change(r -> r.withFound(found.traces().size()));
-        } else if (!found.traces().isEmpty()) {
+        if (redaction.dryRun() && !found.unreadable().isEmpty()) {
+            warn(redaction, found.unreadable().getFirst());
+        }
+        if (!found.traces().isEmpty()) {
             UUID list = UUID.randomUUID();
             TraceList.write(context.store().objects(), tenant, list, found.traces());
-            change(r -> r.withList(list));
+            change(r -> r.withList(list, found.traces().size()));
         }
         unreadablePins = found.unreadable();
         hasSearchedPins = true;
@@ -317,7 +374,7 @@ public final class RedactionRun {
         }
     }
 
-    /** Called while all live blocks are clean, and before replaced ones may be deleted. */
+    /** Called while all readable blocks are clean, and before replaced ones may be deleted. */
     private void noteEarlierBlocks() {
         if (traces.keepLaterSpans() && !earlier.isComplete()) {
             earlier.addAll(context.blocks().blocks(tenant), clean);
@@ -325,8 +382,11 @@ public final class RedactionRun {
     }
 
     private boolean mayHave(BlockMeta block, Redaction redaction) {
+        if (unsearched.contains(block.blockId())) {
+            return true;
+        }
         if (isSearching(redaction)
-                ? !traces.isNear(block)
+                ? !selectorFor(block, redaction).isNear(block)
                 : traces.needsSearch() && redaction.lists().isEmpty()) {
             return false;
         }
@@ -346,45 +406,79 @@ public final class RedactionRun {
     }
 
     /**
-     * Whether all blocks are without the traces. Ends a search or a count that is complete. The
-     * caller holds the job lock.
+     * Ends the search, or begins it again if something that it left out is readable or gone. The
+     * caller holds the job lock, and the current step is done with all but the failed blocks.
+     *
+     * @return whether the step has changed
      */
-    private boolean isExamined(Redaction redaction, KnownBlocks known) throws IOException {
-        List<BlockMeta> left = unexamined(known.blocks());
-        List<BlockFailure> skipped = redaction.dryRun() ? failures(left) : List.of();
-        // A job that has ended since the redaction was read may have found more.
-        if (left.size() > skipped.size()
-                || stateStore.state().hasWorkOf(id)
-                || !stateStore.state().redactions().contains(redaction)) {
-            return false;
-        }
-        List<String> missing = known.missing();
-        boolean isComplete = missing.isEmpty() && unreadablePins.isEmpty();
-        if (redaction.dryRun()) {
-            if (!skipped.isEmpty()) {
-                warn(
-                        redaction,
-                        "%d of the blocks could not be counted, such as %s: %s"
-                                .formatted(
-                                        skipped.size(),
-                                        skipped.getFirst().block(),
-                                        skipped.getFirst().reason()));
+    private boolean changeStep(Redaction redaction, KnownBlocks known, List<BlockFailure> failed)
+            throws IOException {
+        List<UUID> failedBlocks = failed.stream().map(BlockFailure::block).toList();
+        int otherGaps = known.missing().size() + unreadablePins.size();
+        if (isSearching(redaction)) {
+            unsearched.addAll(failedBlocks);
+            gaps = unsearched.size() + otherGaps;
+            if (gaps > 0 && redaction.searchedUntil() == null && known.missing().isEmpty()) {
+                Instant until = endOfSearch(known.blocks());
+                change(r -> r.withSearchedUntil(until));
             }
-            change(r -> (missing.isEmpty() ? r : r.withWarning(describe(missing))).asErased());
-        } else if (isSearching(redaction)) {
-            continueWith(isComplete ? Search.COMPLETE : Search.INCOMPLETE);
-        } else if (redaction.search() == Search.INCOMPLETE && isComplete) {
-            hasSearchedPins = false;
+            continueWith(gaps == 0 ? Search.COMPLETE : Search.INCOMPLETE);
+            return true;
+        }
+        long remaining = failedBlocks.stream().filter(unsearched::contains).count() + otherGaps;
+        if (redaction.search() == Search.INCOMPLETE && (remaining == 0 || remaining < gaps)) {
             continueWith(Search.OPEN);
-        } else {
+            unsearched.clear();
+            hasSearchedPins = false;
             return true;
         }
         return false;
     }
 
+    /** The current time, or the end of the newest block if this process's clock is behind. */
+    private Instant endOfSearch(TenantBlocks blocks) throws IOException {
+        return parts.expired().withLive(tenant, blocks).stream()
+                .map(BlockMeta::endTime)
+                .reduce(context.clocks().now(), Comparators::max);
+    }
+
     private void continueWith(Search step) throws IOException {
         clean.clear();
+        hasDeletedPins = false;
         change(r -> r.withSearch(step));
+    }
+
+    /** Ends a dry run. Its searches have counted a trace once for each block or pin that has it. */
+    private void finishCount(Redaction redaction, KnownBlocks known, List<BlockFailure> failed)
+            throws IOException {
+        Set<UUID> skipped = new LinkedHashSet<>(unsearched);
+        failed.forEach(failure -> skipped.add(failure.block()));
+        if (!skipped.isEmpty()) {
+            UUID first = skipped.iterator().next();
+            String reason =
+                    stateStore
+                            .state()
+                            .failure(first)
+                            .map(BlockFailure::reason)
+                            .orElse("it could not be read");
+            warn(
+                    redaction,
+                    "%d of the blocks could not be counted, such as %s: %s"
+                            .formatted(skipped.size(), first, reason));
+        }
+        if (!known.missing().isEmpty()) {
+            warn(redaction, describe(known.missing()));
+        }
+        if (redaction.found() > MAX_DISTINCT_TRACES) {
+            warn(
+                    redaction,
+                    "with over %,d matches, a trace counts once for each block that has it; for an exact count, choose a shorter time range"
+                            .formatted(MAX_DISTINCT_TRACES));
+            change(Redaction::asErased);
+            return;
+        }
+        int distinct = new RedactionSelectors(context.store().objects()).countFound(redaction);
+        change(r -> r.withFound(distinct - r.found()).asErased());
     }
 
     /** The failures of those blocks that are excluded from jobs for now. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.TraceList;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redactions;
@@ -189,9 +190,9 @@ final class RedactionKit implements Redactions.State {
             queue.markClean(id, output);
             queue.replaced(List.of(block), output);
         } else {
-            boolean isSearch = step.operation() instanceof BlockJob.Search;
             UUID list = UUID.randomUUID();
-            update(redaction -> isSearch ? redaction.withList(list) : redaction.withFound(1));
+            TraceList.write(kit.store.objects(), TENANT, list, BY_ID.traceIds());
+            update(redaction -> redaction.withList(list, 1));
             queue.markClean(id, block);
         }
     }

@@ -79,7 +79,7 @@ final class OrphansTest {
         TraceSelector traces = new TraceSelector(List.of(), "{ }", null, null);
         Redaction redaction =
                 Redaction.of(TENANT, traces, false, kit.clock.instant())
-                        .withList(unfinished.blockId());
+                        .withList(unfinished.blockId(), 1);
         RedactionSelectors selectors = new RedactionSelectors(kit.store.objects());
         selectors.put(redaction, traces);
         kit.stateStore.changeDocument(document -> Redactions.write(List.of(redaction), document));

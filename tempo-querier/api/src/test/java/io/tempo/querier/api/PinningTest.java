@@ -58,7 +58,7 @@ final class PinningTest {
                         Clock.systemUTC(),
                         new PinStore(objects),
                         new PinRules(
-                                _ -> new Limits.Pins(4, 1 << 20, false), (_, _) -> redactions));
+                                _ -> new Limits.Pins(4, 1 << 20, false), (_, _, _) -> redactions));
     }
 
     @AfterEach

@@ -6,17 +6,12 @@ import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanTable;
-import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Map;
 import java.util.function.IntFunction;
 
 /** Turns traces that were put together into columns, so that queries can be asked of them. */
@@ -59,22 +54,6 @@ public final class TraceColumns {
             }
         }
         return result.build();
-    }
-
-    /** The root and the times of a trace that has spans, as a search would report them. */
-    public static TraceMatch summaryOf(TraceId id, TracesData trace) {
-        SpanColumns columns = of(trace);
-        SpanTable table = new SpanTable(columns);
-        TraceSummaries summary = TraceSummaries.of(columns, table.layout());
-        return new TraceMatch(
-                id,
-                columns.strings.text(summary.rootService[0]),
-                columns.strings.text(summary.rootName[0]),
-                summary.startNanos[0],
-                summary.durationNanos(0),
-                List.of(),
-                Map.of(),
-                detailsOf(table));
     }
 
     private static TraceDetails detailsOf(SpanTable table) {

@@ -1,5 +1,8 @@
 package io.tempo.core.storage.pins;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
@@ -16,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -84,7 +88,7 @@ public final class PinStore {
         try {
             hasUncommitted =
                     (folders.contains(FOLDER) || !known.isEmpty())
-                            && !list(FOLDER + '/').stream().allMatch(Pin::isCommitted);
+                            && !list().stream().allMatch(Pin::isCommitted);
             failed = false;
         } finally {
             lastPollFailed = failed;
@@ -96,6 +100,11 @@ public final class PinStore {
         return lastPollFailed || !knownIn(folder(tenant, trace)).isEmpty()
                 ? list(tenant, trace).stream().filter(Pin::isCommitted).toList()
                 : List.of();
+    }
+
+    /** All pins that the store has now, also uncommitted ones. */
+    public List<Pin> list() throws IOException {
+        return list(FOLDER + '/');
     }
 
     /** All pins that a tenant has now, also uncommitted ones. */
@@ -132,7 +141,31 @@ public final class PinStore {
             }
         }
         gone.forEach(known::remove);
+        markReplaced(pins);
         return pins;
+    }
+
+    /** A listing has the versions of a pin next to each other, the latest last. */
+    private static void markReplaced(List<Pin> pins) {
+        Pin current = null;
+        for (int i = pins.size() - 1; i >= 0; i--) {
+            Pin pin = pins.get(i);
+            if (current != null && current.isVersionOf(pin)) {
+                pins.set(i, pin.asReplaced());
+            } else if (pin.isCommitted()) {
+                current = pin;
+            }
+        }
+    }
+
+    /** The names of the pins that listings have shown of each tenant. Makes no request. */
+    public Map<TenantId, Set<String>> knownNames() {
+        return known.stream()
+                .collect(
+                        groupingBy(
+                                name -> new TenantId(name.split("/", -1)[1]),
+                                LinkedHashMap::new,
+                                toSet()));
     }
 
     private Set<String> knownIn(String folder) {
@@ -146,10 +179,49 @@ public final class PinStore {
      */
     public Pin write(TenantId tenant, TraceId trace, ObjectNode description, TracesData spans)
             throws IOException {
-        byte[] content = PinFormat.write(description, spans);
-        Pin pin = new Pin(tenant, trace, UUID.randomUUID(), content.length, false);
+        return write(tenant, trace, UUID.randomUUID(), PinFormat.write(description, spans));
+    }
+
+    private Pin write(TenantId tenant, TraceId trace, UUID id, byte[] content) throws IOException {
+        Pin pin = new Pin(tenant, trace, id, content.length, false);
         objects.put(pin.name() + SPANS, content);
         return pin;
+    }
+
+    /** The outcome of {@link #renew}. */
+    public enum Renewal {
+        REPLACED,
+        TOO_LARGE,
+        /** The pin was unpinned or redacted meanwhile. */
+        DELETED
+    }
+
+    /**
+     * Replaces a pin by a later version, unless the pin is deleted meanwhile. The old version's
+     * objects stay for readers that have just listed them: delete {@link Pin#asReplaced} later.
+     *
+     * @param maxBytes the room for the new version, in place of the old one
+     */
+    public Renewal renew(Pin pin, ObjectNode description, TracesData spans, long maxBytes)
+            throws IOException {
+        byte[] content = PinFormat.write(description, spans);
+        if (content.length > maxBytes) {
+            return Renewal.TOO_LARGE;
+        }
+        // A random step keeps two writers from using the same key.
+        long step = 1 + (UUID.randomUUID().getLeastSignificantBits() & 0xffff_ffffL);
+        UUID id =
+                new UUID(
+                        pin.id().getMostSignificantBits(),
+                        pin.id().getLeastSignificantBits() + step);
+        Pin renewal = write(pin.tenant(), pin.trace(), id, content);
+        // Whoever deletes the pin after this check lists its versions afterwards, and finds this
+        // one.
+        if (list(pin.tenant(), pin.trace()).contains(pin) && commit(renewal)) {
+            return Renewal.REPLACED;
+        }
+        delete(renewal);
+        return Renewal.DELETED;
     }
 
     /**
@@ -187,21 +259,38 @@ public final class PinStore {
         }
     }
 
-    /** Deletes a pin, in a versioned bucket also its old versions where that is permitted. */
+    /**
+     * Deletes a pin, and in a versioned bucket the history of its objects where that is permitted.
+     * A committed pin takes all its versions with it, also one that is being written.
+     */
     public void delete(Pin pin) throws IOException {
+        purge(pin);
+        Set<UUID> deleted = new HashSet<>(Set.of(pin.id()));
+        for (boolean isDone = !pin.isCommitted(); !isDone; ) {
+            isDone = true;
+            for (Pin version : list(pin.tenant(), pin.trace())) {
+                if (version.isVersionOf(pin) && deleted.add(version.id())) {
+                    purge(version);
+                    isDone = false;
+                }
+            }
+        }
+    }
+
+    private void purge(Pin pin) throws IOException {
         objects.purge(pin.name() + SPANS);
         objects.purge(pin.name() + COMMIT);
         known.remove(pin.name());
     }
 
     /**
-     * Deletes the pins that calls of this method have found uncommitted for an hour.
+     * Deletes the pins that calls of this method have found uncommitted or replaced for an hour.
      *
      * @param now of a clock that does not jump
      */
     public synchronized void deleteAbandoned(Instant now) throws IOException {
         Map<Pin, Instant> waiting = new HashMap<>();
-        for (Pin pin : hasUncommitted ? list(FOLDER + '/') : List.<Pin>of()) {
+        for (Pin pin : hasUncommitted ? list() : List.<Pin>of()) {
             Instant since = uncommittedSince.getOrDefault(pin, now);
             if (!pin.isCommitted() && now.isBefore(since.plus(ABANDONED_AFTER))) {
                 waiting.put(pin, since);

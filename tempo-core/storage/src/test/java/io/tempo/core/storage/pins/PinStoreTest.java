@@ -11,12 +11,16 @@ import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 class PinStoreTest {
 
@@ -78,5 +82,41 @@ class PinStoreTest {
         assertThat(reader.list(SHOP)).extracting(Pin::id).containsExactly(slow.id());
         assertThat(objects.get(abandoned.name() + ".txt")).hasSize(1);
         assertThat(writer.commit(abandoned)).isFalse();
+    }
+
+    /** The pin is deleted before each of the renewal's requests in turn, by an earlier listing. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5})
+    void aRenewalNeverBringsBackADeletedPin(int request) throws IOException {
+        writer.commit(write());
+        Pin pin = reader.list(SHOP).getFirst();
+        AtomicInteger requests = new AtomicInteger();
+        objects.failWhen((_, _) -> {
+            if (requests.incrementAndGet() == request) {
+                reader.delete(pin);
+            }
+        });
+
+        writer.renew(pin, Json.MAPPER.createObjectNode(), TracesData.getDefaultInstance(), 1000);
+
+        assertThat(objects.list(PinStore.FOLDER + "/")).isEmpty();
+    }
+
+    @Test
+    void aRenewalHidesTheOldVersionOnlyOnceItIsCommitted() throws IOException {
+        writer.commit(write());
+        Pin pin = reader.list(SHOP).getFirst();
+        List<Pin> beforeCommit = new ArrayList<>();
+        objects.failWhen((operation, key) -> {
+            if (operation.equals("put") && key.endsWith(".commit")) {
+                beforeCommit.addAll(reader.find(SHOP, TRACE));
+            }
+        });
+
+        writer.renew(pin, Json.MAPPER.createObjectNode(), TracesData.getDefaultInstance(), 1000);
+
+        assertThat(beforeCommit).containsExactly(pin);
+        assertThat(reader.find(SHOP, TRACE)).hasSize(1).doesNotContain(pin);
+        assertThat(reader.otlp(pin)).as("for a lookup that has listed it").isPresent();
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.querier.api.pins;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.Limits;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -21,7 +22,10 @@ public record PinRules(Function<TenantId, Limits.Pins> limits, RedactionState re
         /**
          * A text that changes with each new redaction of the tenant; empty while one may be
          * removing the trace.
+         *
+         * @param spans of the trace, which open queries are tested against; none before the lookup
          */
-        Optional<String> version(TenantId tenant, TraceId trace) throws IOException;
+        Optional<String> version(TenantId tenant, TraceId trace, TracesData spans)
+                throws IOException;
     }
 }

@@ -5,16 +5,14 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.summingLong;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Striped;
 import com.linecorp.armeria.common.HttpStatus;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.Limits;
-import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceHeadline;
 import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
 import io.tempo.querier.api.request.ApiException;
@@ -22,7 +20,6 @@ import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.job.TraceColumns;
 
 import java.io.IOException;
 import java.time.Clock;
@@ -40,7 +37,6 @@ import java.util.function.BiFunction;
 public final class Pinning {
 
     private static final int ATTEMPTS = 3;
-    private static final int MAX_NAME_LENGTH = 300;
     private static final int NAMED_IN_REFUSAL = 3;
 
     private final QueryFrontend frontend;
@@ -81,22 +77,19 @@ public final class Pinning {
         TenantId tenant = caller.first();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             checkLimits(tenant, store.list(tenant), 0);
-            Optional<String> redactions = rules.redactions().version(tenant, id);
-            if (redactions.isEmpty()) {
-                throw new ApiException(
-                        HttpStatus.CONFLICT,
-                        "a redaction may be removing this trace; try again when 'tempo redact'"
-                                + " shows that it has finished");
-            }
+            String redactions = version(tenant, id, TracesData.getDefaultInstance());
             TracesData trace = lookUp(caller, id);
             ObjectNode description =
-                    describe(id, trace).put("note", note).put("pinnedBy", shortened(pinnedBy));
+                    TraceHeadline.of(id, trace)
+                            .put("pinnedUnixMs", clock.millis())
+                            .put("note", note)
+                            .put("pinnedBy", TraceHeadline.shortened(pinnedBy));
             Lock lock = tenants.get(tenant);
             lock.lockInterruptibly();
             try {
                 // Before the write too, since a crash after it would leave redacted spans.
-                if (rules.redactions().version(tenant, id).equals(redactions)
-                        && commit(store.write(tenant, id, description, trace), redactions)) {
+                if (version(tenant, id, trace).equals(redactions)
+                        && commit(store.write(tenant, id, description, trace), trace, redactions)) {
                     return;
                 }
             } finally {
@@ -107,11 +100,25 @@ public final class Pinning {
                 HttpStatus.CONFLICT, "the trace was redacted or unpinned meanwhile; try again");
     }
 
+    /** The version of the tenant's redactions; refuses a trace that one of them may be removing. */
+    private String version(TenantId tenant, TraceId id, TracesData spans)
+            throws ApiException, IOException {
+        Optional<String> version = rules.redactions().version(tenant, id, spans);
+        if (version.isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.CONFLICT,
+                    "a redaction may be removing this trace; try again when 'tempo redact'"
+                            + " shows that it has finished");
+        }
+        return version.get();
+    }
+
     /** Commits a pin, or else deletes it. */
-    private boolean commit(Pin pin, Optional<String> redactions) throws ApiException, IOException {
+    private boolean commit(Pin pin, TracesData spans, String redactions)
+            throws ApiException, IOException {
         boolean isCommitted = false;
         try {
-            if (rules.redactions().version(pin.tenant(), pin.trace()).equals(redactions)) {
+            if (version(pin.tenant(), pin.trace(), spans).equals(redactions)) {
                 List<Pin> others =
                         store.list(pin.tenant()).stream()
                                 .filter(other -> !other.id().equals(pin.id()))
@@ -150,20 +157,6 @@ public final class Pinning {
         return trace.get();
     }
 
-    private ObjectNode describe(TraceId id, TracesData trace) {
-        TraceMatch summary = TraceColumns.summaryOf(id, trace);
-        return Json.MAPPER
-                .createObjectNode()
-                .put("service", shortened(summary.topService()))
-                .put("operation", shortened(summary.topOperation()))
-                .put("startUnixMs", Long.divideUnsigned(summary.startNanos(), 1_000_000))
-                .put("pinnedUnixMs", clock.millis());
-    }
-
-    private static String shortened(String name) {
-        return Ascii.truncate(name, MAX_NAME_LENGTH, "…");
-    }
-
     /** Checks that there is room for one more pin of so many bytes. */
     private void checkLimits(TenantId tenant, List<Pin> listed, long bytes) throws ApiException {
         Limits.Pins limits = rules.limits().apply(tenant);
@@ -175,7 +168,7 @@ public final class Pinning {
                     "the trace has %,d bytes, and all pins may have %,d (pins.max_bytes)"
                             .formatted(bytes, limits.maxBytes()));
         }
-        List<Pin> pins = listed.stream().filter(pin -> pin.bytes() > 0).toList();
+        List<Pin> pins = Pin.counted(listed);
         long excess = bytes + pins.stream().mapToLong(Pin::bytes).sum() - limits.maxBytes();
         if (pins.size() >= limits.maxPins()) {
             throw refusal(
