@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.json.Json;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
 import io.tempo.core.testing.Golden;
 
 import org.junit.jupiter.api.Test;
@@ -237,6 +244,45 @@ class BlocksCommandTest {
         JsonNode json = Golden.parse(blocks("verify", "--json").out());
         assertThat(json.get("verifiedBlocks").intValue()).isEqualTo(2);
         assertThat(json.at("/damagedBlocks/0/blockID").textValue()).isEqualTo(NEWER);
+    }
+
+    @Test
+    void verifiesPinsAlsoOfATenantWithoutBlocks() throws IOException {
+        TraceId trace = TraceId.fromHex("7");
+        PinStore pins = new PinStore(new LocalObjectStore(blocks()));
+        TracesData.Builder spans = TracesData.newBuilder();
+        spans.addResourceSpansBuilder()
+                .addScopeSpansBuilder()
+                .addSpansBuilder()
+                .setName("checkout");
+        Pin pin =
+                pins.write(
+                        new TenantId("shop"), trace, Json.MAPPER.createObjectNode(), spans.build());
+        pins.commit(pin);
+        Outcome intact = blocks("verify", "--tenant", "shop");
+        assertThat(intact.code()).as(intact.err()).isZero();
+        assertThat(intact.out()).contains("1 pin verified, none damaged");
+
+        Path file = blocks().resolve(pin.name() + ".otlp");
+        byte[] content = Files.readAllBytes(file);
+        content[content.length - 1] ^= 1;
+        Files.write(file, content);
+        put("vParquet5");
+
+        Outcome damaged = blocks("verify");
+        assertThat(damaged.code()).isOne();
+        assertThat(damaged.out())
+                .contains(
+                        "damaged  pin of trace shop/" + trace.toHex(),
+                        "checksum",
+                        "1 block verified, none damaged",
+                        "1 pin verified, 1 damaged");
+        assertThat(
+                        Golden.parse(blocks("verify", "--json").out())
+                                .at("/damagedPins/0/traceID")
+                                .textValue())
+                .isEqualTo(trace.toHex());
+        assertThat(blocks("verify", "--tenant", "single-tenant").code()).isZero();
     }
 
     @Test

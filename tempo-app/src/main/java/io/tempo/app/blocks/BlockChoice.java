@@ -4,6 +4,8 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
 
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -62,6 +64,18 @@ final class BlockChoice {
                     .forEach(meta -> blocks.add(new StoredBlock(owner, meta.blockId(), false)));
         }
         return blocks;
+    }
+
+    /** The pins that queries read. */
+    List<Pin> pins(Storage storage) throws IOException {
+        PinStore pins = storage.blocks().pins();
+        List<Pin> listed = tenant == null ? pins.list() : pins.list(Storage.tenant(tenant, spec));
+        return listed.stream().filter(Pin::isCommitted).toList();
+    }
+
+    /** Whether a tenant is chosen that has no blocks. */
+    boolean isTenantWithoutBlocks(Storage storage) throws IOException {
+        return tenant != null && !storage.hasBlocks(Storage.tenant(tenant, spec));
     }
 
     private List<TenantId> tenants(Storage storage) throws IOException, CommandFailedException {

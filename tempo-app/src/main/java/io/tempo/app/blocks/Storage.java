@@ -103,7 +103,8 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
         }
     }
 
-    private boolean hasBlocks(TenantId tenant) throws IOException {
+    /** Whether a tenant has blocks, live or not. */
+    public boolean hasBlocks(TenantId tenant) throws IOException {
         return !TenantListing.of(blocks.objects(), tenant).having(BlockStore.DATA).isEmpty()
                 || !blocks.list(tenant).live().isEmpty();
     }

@@ -11,8 +11,11 @@ import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.block.BlockCheck;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,11 +27,13 @@ import java.io.InterruptedIOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** {@code tempo blocks verify}. */
 @Command(
@@ -36,15 +41,15 @@ import java.util.concurrent.ConcurrentHashMap;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Reads blocks completely and reports damage.",
-            "The exit code is 1 if a block is damaged or lost, or if there is none."
+            "Reads blocks and pins completely, and reports damage.",
+            "The exit code is 1 if one is damaged or lost, or if there is none."
         })
 final class VerifyCommand extends StorageCommand {
 
     @Parameters(
             arity = "0..*",
             paramLabel = "BLOCK",
-            description = "block ids or id prefixes (default: all live blocks)")
+            description = "block ids or id prefixes (default: all live blocks, and all pins)")
     private List<String> names = new ArrayList<>();
 
     @Mixin private BlockChoice choice;
@@ -58,13 +63,17 @@ final class VerifyCommand extends StorageCommand {
     int run(Storage storage, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException {
         Map<StoredBlock, String> lost = new ConcurrentHashMap<>();
-        Set<StoredBlock> blocks =
-                new LinkedHashSet<>(
-                        names.isEmpty()
-                                ? choice.live(storage, lost::put)
-                                : choice.named(storage, names));
+        List<Pin> pins = names.isEmpty() ? choice.pins(storage) : List.of();
+        Set<StoredBlock> blocks = new LinkedHashSet<>();
+        // Pins outlive retention, so they may be all that a tenant has.
+        if (pins.isEmpty() || !choice.isTenantWithoutBlocks(storage)) {
+            blocks.addAll(
+                    names.isEmpty()
+                            ? choice.live(storage, lost::put)
+                            : choice.named(storage, names));
+        }
         blocks.addAll(lost.keySet());
-        if (blocks.isEmpty()) {
+        if (blocks.isEmpty() && pins.isEmpty()) {
             throw new CommandFailedException(storage.empty());
         }
         List<Verified> all = Collections.synchronizedList(new ArrayList<>());
@@ -85,20 +94,50 @@ final class VerifyCommand extends StorageCommand {
                     }
                     all.add(verified);
                     if (!json) {
-                        print(verified, terminal, out);
+                        print(block.toString(), verified.damage, terminal, out);
                     }
                 });
         List<Verified> damaged = all.stream().filter(one -> !one.damage.isEmpty()).toList();
+        Map<Pin, String> damagedPins = check(pins, storage.blocks().pins());
         if (json) {
-            out.println(json(toJson(all.size(), damaged), terminal));
+            ObjectNode result = toJson(all.size(), damaged);
+            out.println(json(result.setAll(toJson(pins.size(), damagedPins)), terminal));
         } else {
-            out.println(
-                    "%s verified, %s damaged"
-                            .formatted(
-                                    Quantity.count(all.size(), "block"),
-                                    damaged.isEmpty() ? "none" : damaged.size()));
+            damagedPins.forEach((pin, damage) ->
+                    print(
+                            "pin of trace " + pin.tenant() + "/" + pin.trace().toHex(),
+                            List.of(damage),
+                            terminal,
+                            out));
+            out.println(summary(all.size(), "block", damaged.size()));
+            if (!pins.isEmpty()) {
+                out.println(summary(pins.size(), "pin", damagedPins.size()));
+            }
         }
-        return damaged.isEmpty() ? ExitCodes.SUCCESS : ExitCodes.FAILURE;
+        return damaged.isEmpty() && damagedPins.isEmpty() ? ExitCodes.SUCCESS : ExitCodes.FAILURE;
+    }
+
+    private static String summary(int verified, String noun, int damaged) {
+        return "%s verified, %s damaged"
+                .formatted(Quantity.count(verified, noun), damaged == 0 ? "none" : damaged);
+    }
+
+    /** The pins that cannot be read or whose checksums do not match, with the reasons. */
+    private static Map<Pin, String> check(List<Pin> pins, PinStore store) throws IOException {
+        Map<Pin, String> damaged = new ConcurrentSkipListMap<>(Comparator.comparing(Pin::name));
+        Concurrently.forEach(
+                pins,
+                UsableProcessors.count(),
+                pin -> {
+                    try {
+                        store.otlp(pin);
+                    } catch (InterruptedIOException e) {
+                        throw e;
+                    } catch (IOException e) {
+                        damaged.put(pin, FileFailure.describe(e));
+                    }
+                });
+        return damaged;
     }
 
     private static List<String> check(StoredBlock block, Storage storage) throws IOException {
@@ -115,12 +154,13 @@ final class VerifyCommand extends StorageCommand {
     }
 
     /** Blocks are read at the same time; each is printed when it is done. */
-    private static synchronized void print(Verified verified, Terminal terminal, PrintWriter out) {
+    private static synchronized void print(
+            String name, List<String> damages, Terminal terminal, PrintWriter out) {
         out.println(
-                verified.damage.isEmpty()
-                        ? "ok       " + verified.block
-                        : terminal.paint(Terminal.Style.RED, "damaged") + "  " + verified.block);
-        for (String damage : verified.damage) {
+                damages.isEmpty()
+                        ? "ok       " + name
+                        : terminal.paint(Terminal.Style.RED, "damaged") + "  " + name);
+        for (String damage : damages) {
             out.println("         " + Cells.clean(damage));
         }
         out.flush();
@@ -137,6 +177,18 @@ final class VerifyCommand extends StorageCommand {
                             .putArray("damage");
             block.damage.forEach(damage::add);
         }
+        return json;
+    }
+
+    private static ObjectNode toJson(int verified, Map<Pin, String> damaged) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("verifiedPins", verified);
+        ArrayNode pins = json.putArray("damagedPins");
+        damaged.forEach((pin, damage) ->
+                pins.addObject()
+                        .put("tenantID", pin.tenant().value())
+                        .put("traceID", pin.trace().toHex())
+                        .putArray("damage")
+                        .add(damage));
         return json;
     }
 }
