@@ -7,7 +7,7 @@ WORKDIR /src
 COPY . .
 # The commit that -version prints: --build-arg REVISION=$(git rev-parse --short=8 HEAD)
 ARG REVISION=
-RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -Dtempo.revision="$REVISION" -pl tempo-app -am package
+RUN --mount=type=cache,target=/root/.m2 mvn -B -q -Dmaven.test.skip -Dtempo.revision="$REVISION" -pl tempo-app -am package
 
 FROM eclipse-temurin:25.0.5.1_2-jre-noble
 RUN groupadd --gid 10001 tempo \

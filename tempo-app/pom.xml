@@ -13,11 +13,6 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId></dependency>
@@ -28,8 +23,6 @@
     <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>4.4.1</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -155,6 +148,19 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>tests</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
     <!-- A build that only makes the jar also makes its start-up cache, target/tempo.aot; -P-train leaves that out. -->
     <profile>
       <id>train</id>

@@ -36,7 +36,13 @@ final class JdkSetupTest {
     @BeforeEach
     void setUpAMachineWithoutJava() throws Exception {
         for (String name :
-                List.of("tempo", "build", ".ci/find-jdk", ".ci/install-jdk", ".ci/test-summary")) {
+                List.of(
+                        "tempo",
+                        "build",
+                        ".ci/find-jdk",
+                        ".ci/install-jdk",
+                        ".ci/test-summary",
+                        ".ci/source-checksum")) {
             script(name, Files.readString(Path.of("..", name)));
         }
         script("bin/javac", "exit 127");
@@ -138,6 +144,67 @@ final class JdkSetupTest {
         jdk("jvm/25", 25);
         script("bin/mvn", "echo 'cannot find symbol'; exit 1");
         assertThat(run(1, "./tempo demo")).contains("cannot find symbol").doesNotContain("java 25");
+    }
+
+    @Test
+    void theJarIsRebuiltIfAndOnlyIfASourceHasChanged() throws Exception {
+        jdk("jvm/25", 25);
+        // The date keeps the test independent of the file system's resolution of time.
+        script(
+                "bin/mvn",
+                "[ $1 = -v ] && exit; echo compiled; mkdir -p tempo-app/target; touch -t"
+                    + " 209901010000 tempo-app/target/tempo.jar");
+        String start = "touch -c -t 200001010000 tempo-app/target/tempo.jar; ./tempo demo";
+        String source = "tempo-core/model/src/main/A.java";
+        script(source, "one");
+        assertThat(run(0, "./build verify")).contains("compiled");
+
+        script("tempo-core/model/src/test/ATest.java", "one");
+        script("tempo-core/model/src/main/.A.java.swp", "one");
+        assertThat(run(0, "touch " + source + "; " + start)).doesNotContain("compiled");
+
+        script(source, "two");
+        assertThat(run(0, "touch -t 199901010000 " + source + "; " + start)).contains("compiled");
+        assertThat(run(0, start)).doesNotContain("compiled");
+        assertThat(run(0, "rm " + source + "; " + start)).contains("compiled");
+    }
+
+    @Test
+    void aFailedTestShowsItsAssertionOutputSeedAndCommand() throws Exception {
+        jdk("jvm/25", 25);
+        Files.writeString(
+                folder.resolve("report"),
+                """
+                <testsuite name="io.tempo.core.SumTest" time="0.1">
+                  <testcase name="passes" classname="io.tempo.core.SumTest" time="0">
+                    <system-err><![CDATA[noise]]></system-err>
+                  </testcase>
+                  <testcase name="adds(int)[2]" classname="io.tempo.core.SumTest" time="0">
+                    <failure type="AssertionError"><![CDATA[AssertionError: expected 3
+                \tat org.junit.Runner.run(Runner.java:1)
+                \tat io.tempo.core.SumTest.adds(SumTest.java:9)
+                ]]></failure>
+                    <system-err><![CDATA[WARNING: overflow
+                ]]></system-err>
+                  </testcase>
+                </testsuite>
+                """);
+        String reports = "tempo-core/model/target/surefire-reports";
+        script(
+                "bin/mvn",
+                "[ $1 = -v ] && exit; echo '[INFO] Copying resources'; mkdir -p %s; cp report %<s/TEST-a.xml; touch -t 209901010000 %<s/*; exit 1"
+                        .formatted(reports));
+
+        assertThat(run(1, "./build verify -Dtest.seed=42"))
+                .containsSubsequence(
+                        "FAILED SumTest#adds, with seed 42",
+                        "AssertionError: expected 3",
+                        "SumTest.java:9",
+                        "WARNING: overflow",
+                        "./build -pl tempo-core/model -am test -Dtest='SumTest#adds'"
+                            + " -Dtest.seed=42",
+                        "1 passed, 1 failed, 0 skipped")
+                .doesNotContain("noise", "Copying", "org.junit");
     }
 
     private String jdk(String home, int version) throws IOException {
