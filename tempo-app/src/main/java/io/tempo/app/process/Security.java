@@ -1,12 +1,7 @@
 package io.tempo.app.process;
 
-import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
-import com.linecorp.armeria.server.ServerBuilder;
-
-import io.grpc.Status;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.app.ui.LocalUse;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.AuthConfig;
@@ -14,8 +9,6 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.Refusals;
-import io.tempo.core.server.RequestException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +57,8 @@ final class Security implements AutoCloseable {
                                 config.server().allowedHosts(),
                                 tokens,
                                 internal,
-                                auth.map(AuthConfig::protectMetrics).orElse(false)),
+                                auth.map(AuthConfig::protectMetrics).orElse(false),
+                                config.redactionEnabled()),
                         metrics);
     }
 
@@ -130,34 +124,6 @@ final class Security implements AutoCloseable {
                 .map(InetSocketAddress::getPort)
                 .distinct()
                 .toList();
-    }
-
-    /**
-     * Makes a server refuse the new redactions that {@code redaction_enabled} does not allow, over
-     * HTTP and gRPC. Existing ones can still be read.
-     */
-    static void guardRedactions(ServerBuilder server, Config config, Gate gate) {
-        Optional<Boolean> enabled = config.redactionEnabled();
-        if (enabled.orElse(gate.requiresTokens())) {
-            return;
-        }
-        String reason =
-                enabled.isPresent()
-                        ? "redaction is turned off (redaction_enabled: false)"
-                        : "without tokens, a redaction is accepted only from the server's own"
-                                + " machine, at localhost and without a proxy. Set auth.tokens_file"
-                                + " and send a token with the role admin, or set redaction_enabled:"
-                                + " true to let everyone who reaches the server delete traces";
-        DecoratingHttpServiceFunction guard =
-                (next, ctx, request) ->
-                        enabled.isEmpty() && LocalUse.isLocalRequest(ctx)
-                                ? next.serve(ctx, request)
-                                : Refusals.answer(
-                                        request.headers(),
-                                        new RequestException(
-                                                Status.Code.PERMISSION_DENIED, reason));
-        server.routeDecorator().post(config.httpApiPrefix() + "/api/redactions").build(guard);
-        server.decorator("/tempopb.BackendScheduler/SubmitRedaction", guard);
     }
 
     @Override

@@ -342,8 +342,6 @@ final class Shell implements AutoCloseable {
         admin.register(http(), config().httpApiPrefix());
         listeners.internal().ifPresent(second -> admin.register(second, config().httpApiPrefix()));
         grpc(builder -> GrpcHealth.register(builder, readiness));
-        Security.guardRedactions(listeners.http(), config(), gate);
-        Security.guardRedactions(listeners.grpc(), config(), gate);
         if (config().queryFrontend().mcpServer().enabled()) {
             String mcp = config().httpApiPrefix() + "/api/mcp";
             config().auth()

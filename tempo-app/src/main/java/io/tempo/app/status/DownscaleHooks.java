@@ -13,6 +13,7 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.UrlParameters;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,10 @@ import java.util.concurrent.TimeUnit;
 public final class DownscaleHooks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DownscaleHooks.class);
+    private static final UrlParameters PARAMETERS =
+            UrlParameters.none(
+                    "the hook acts on the live-store that gets the request; GET shows its state,"
+                            + " POST sets it, and DELETE resets it");
 
     private final Path inactive;
     private final Path prepared;
@@ -56,7 +61,7 @@ public final class DownscaleHooks implements AutoCloseable {
         http.route()
                 .path(path)
                 .methods(HttpMethod.GET, HttpMethod.POST, HttpMethod.DELETE)
-                .build(Access.OPERATOR.apply(service));
+                .build(Access.OPERATOR.apply(PARAMETERS.apply(service)));
     }
 
     private synchronized HttpResponse serve(Hook hook, ServiceRequestContext ctx) {

@@ -11,6 +11,7 @@ import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.UiConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.LocalUse;
 import io.tempo.querier.api.request.QueryLimits;
 
 import java.nio.file.Path;

@@ -16,6 +16,7 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.UrlParameters;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,12 @@ public final class RedactionApi {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionApi.class);
     private static final String PATH = "/api/redactions";
+    private static final UrlParameters SUBMISSION =
+            UrlParameters.none(
+                    "traceIds, query, start, end, dryRun and keepLaterSpans belong in the JSON"
+                            + " body");
+    private static final UrlParameters PROGRESS =
+            UrlParameters.none("the id of a redaction belongs in the path, as in " + PATH + "/ID");
 
     private final Redactions redactions;
 
@@ -53,7 +60,8 @@ public final class RedactionApi {
     public void register(ServerBuilder http, String prefix) {
         http.route()
                 .post(prefix + PATH)
-                .decorator(Access.ADMIN)
+                .decorator(SUBMISSION)
+                .decorator(Access.PERMANENT_DELETION)
                 .build((ctx, request) ->
                         service((tenant, whole) ->
                                         submit(
@@ -63,10 +71,12 @@ public final class RedactionApi {
                                 .serve(ctx, request));
         http.route()
                 .get(prefix + PATH)
+                .decorator(PROGRESS)
                 .decorator(Access.ADMIN)
                 .build(service((tenant, request) -> list(tenant)));
         http.route()
                 .get(prefix + PATH + "/{id}")
+                .decorator(PROGRESS)
                 .decorator(Access.ADMIN)
                 .build((ctx, request) ->
                         service((tenant, r) -> one(tenant, ctx)).serve(ctx, request));

@@ -3,6 +3,7 @@ package io.tempo.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.linecorp.armeria.client.BlockingWebClient;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpMethod;
@@ -16,6 +17,7 @@ import com.linecorp.armeria.server.ServiceConfig;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.files.FileTrees;
 import io.tempo.core.server.Access;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
@@ -38,6 +40,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,9 +82,12 @@ final class AccessTest {
                     Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
                     Map.entry("GET /.well-known/oauth-protected-resource.*", Access.OPEN),
                     Map.entry("GET /metrics", Access.METRICS),
-                    Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
+                    Map.entry(
+                            "POST /(api/redactions|.*/SubmitRedaction)", Access.PERMANENT_DELETION),
+                    Map.entry("GET /api/redactions.*", Access.ADMIN),
                     Map.entry("(POST|PATCH|DELETE) /api/overrides", Access.ADMIN),
-                    Map.entry("(POST|DELETE) /api/pins/x", Access.ADMIN_OR_READ),
+                    Map.entry("POST /api/pins/x", Access.ADMIN_OR_READ),
+                    Map.entry("DELETE /api/pins/x", Access.UNPIN),
                     Map.entry("GET /usage_metrics", Access.READ),
                     Map.entry("\\w+ /live-store/prepare-.*", Access.OPERATOR),
                     Map.entry("\\w+ /api/mcp", Access.MCP),
@@ -90,6 +96,11 @@ final class AccessTest {
                             Access.READ),
                     Map.entry("\\w+ /[\\w.]+\\.\\w+/\\w+", Access.INTERNAL),
                     Map.entry("\\w+ /(status.*|[\\w-]+/ring|partition-ring)", Access.OPERATOR));
+
+    private static final String GRPC = "/[\\w.]+\\.\\w+/\\w+";
+
+    /** The paths that refuse unknown URL parameters. */
+    private static final String STRICT = "/(api/(redactions|pins|overrides)|live-store/prepare-).*";
 
     /**
      * A kind of caller, who asks for the tenant {@code shop}.
@@ -101,7 +112,11 @@ final class AccessTest {
 
         String expected(Access access) {
             // By default, the role read may not pin.
-            Access needed = access == Access.ADMIN_OR_READ ? Access.ADMIN : access;
+            Access needed =
+                    switch (access) {
+                        case ADMIN_OR_READ, UNPIN, PERMANENT_DELETION -> Access.ADMIN;
+                        default -> access;
+                    };
             if (access == Access.OPEN || allowed.contains(needed)) {
                 return "admitted";
             }
@@ -311,6 +326,154 @@ final class AccessTest {
                 .containsOnly("admitted");
     }
 
+    @Test
+    void administrativeRoutesRefuseUnknownParametersAndNoOthersDo() throws Exception {
+        TempoProcess tempo = startAll("");
+        List<String> refusing = new ArrayList<>();
+        forEachHttpRoute(
+                tempo,
+                (client, request, route) -> {
+                    String name = request.method() + " " + request.path();
+                    String path = request.path();
+                    AggregatedHttpResponse response =
+                            client.blocking().execute(request.path(path + "?dryRun=true").build());
+                    boolean refuses =
+                            response.status().code() == 400
+                                    && response.contentUtf8()
+                                            .contains("unknown URL parameter \"dryRun\"");
+                    assertThat(refuses).as(name).isEqualTo(path.matches(STRICT));
+                    if (refuses) {
+                        refusing.add(name);
+                    } else {
+                        assertThat(Access.of(route).orElseThrow())
+                                .as(name)
+                                .isNotIn(
+                                        Access.ADMIN,
+                                        Access.ADMIN_OR_READ,
+                                        Access.UNPIN,
+                                        Access.PERMANENT_DELETION);
+                    }
+                });
+        assertThat(refusing)
+                .contains(
+                        "POST /api/redactions",
+                        "DELETE /api/pins/x",
+                        "DELETE /api/overrides",
+                        "POST /live-store/prepare-downscale");
+    }
+
+    @Test
+    void refusedParameterSaysWhereItBelongsAndTemposOwnAreAccepted() throws Exception {
+        int port = startAll(auth).httpPort();
+        Map.of(
+                        "POST /api/redactions?dryRun=true", "belong in the JSON body",
+                        "POST /api/redactions?dryRun", "belong in the JSON body",
+                        "POST /api/redactions?start=1&end=2", "belong in the JSON body",
+                        "POST /api/redactions?tenant=bank", "the header X-Scope-OrgID",
+                        "POST /api/pins/1?note=x", "a note belongs in the JSON body",
+                        "DELETE /api/pins/1?force=true&force=false", "repeated URL parameter",
+                        "DELETE /api/overrides?scope=forwarders", "limits belong in the JSON body")
+                .forEach((request, advice) -> {
+                    String[] parts = request.split(" ", 2);
+                    AggregatedHttpResponse response =
+                            call(
+                                    port,
+                                    HttpMethod.valueOf(parts[0]),
+                                    parts[1],
+                                    "admin",
+                                    "{\"query\": \"{ }\"}");
+                    assertThat(response.status().code()).as(request).isEqualTo(400);
+                    assertThat(response.contentUtf8()).as(request).contains(advice);
+                });
+        assertThat(call(port, HttpMethod.GET, "/api/redactions", "admin", "").contentUtf8())
+                .isEqualTo("{\"redactions\":[]}");
+
+        String patch = "/api/overrides?skip-conflicting-overrides-check=true";
+        assertThat(
+                        call(port, HttpMethod.PATCH, patch, "admin", "{\"forwarders\": []}")
+                                .status()
+                                .code())
+                .isEqualTo(200);
+        assertThat(
+                        call(port, HttpMethod.GET, "/api/overrides?scope=merged", "reader", "")
+                                .status()
+                                .code())
+                .isEqualTo(200);
+    }
+
+    /** Every route gets the request of a redaction and of a forced unpinning, from afar. */
+    @Test
+    void onlyRoutesThatDeclareItDeletePermanently() throws Exception {
+        TempoProcess first = startAll("");
+        RequestHeadersBuilder push = ofShop(HttpMethod.POST, "/v1/traces");
+        client(first.otlpHttpPort()).blocking().execute(push.build(), SPAN);
+        client(first.httpPort())
+                .blocking()
+                .execute(ofShop(HttpMethod.POST, "/api/pins/" + TRACE).build());
+        first.close();
+        FileTrees.delete(folder.resolve("blocks/shop"));
+        TempoProcess tempo = startAll("");
+
+        Set<String> refused = new HashSet<>();
+        Set<String> declared = new HashSet<>();
+        forEachHttpRoute(
+                tempo,
+                (client, request, route) -> {
+                    String path = request.path().replace("/x", "/" + TRACE);
+                    String name = request.method() + " " + path;
+                    Access access = Access.of(route).orElseThrow();
+                    if (access == Access.PERMANENT_DELETION || access == Access.UNPIN) {
+                        declared.add(name);
+                    }
+                    request.add("x-forwarded-for", "192.0.2.7");
+                    for (String query : List.of("", "?force=true")) {
+                        AggregatedHttpResponse response =
+                                client.blocking()
+                                        .execute(
+                                                request.path(path + query).build(),
+                                                "{\"traceIds\": [\"" + TRACE + "\"]}");
+                        if (response.status().code() == 403) {
+                            refused.add(name);
+                        }
+                    }
+                });
+
+        assertThat(refused)
+                .isEqualTo(declared)
+                .containsOnly("POST /api/redactions", "DELETE /api/pins/" + TRACE);
+        BlockingWebClient local = client(tempo.httpPort()).blocking();
+        assertThat(
+                        local.execute(ofShop(HttpMethod.GET, "/api/traces/" + TRACE).build())
+                                .contentUtf8())
+                .contains("pay");
+        assertThat(local.execute(ofShop(HttpMethod.GET, "/api/redactions").build()).contentUtf8())
+                .isEqualTo("{\"redactions\":[]}");
+    }
+
+    private interface RouteCheck {
+        void run(WebClient client, RequestHeadersBuilder request, ServiceConfig route);
+    }
+
+    /** Runs a check for each method of each route, other than those of gRPC. */
+    private static void forEachHttpRoute(TempoProcess process, RouteCheck check) {
+        for (Server server : process.servers()) {
+            WebClient client = client(server.activeLocalPort());
+            for (ServiceConfig route : server.serviceConfigs()) {
+                String path = examplePath(route.route().patternString());
+                if (!path.matches(GRPC)) {
+                    methods(route, false)
+                            .forEach(method -> check.run(client, ofShop(method, path), route));
+                }
+            }
+        }
+    }
+
+    private static RequestHeadersBuilder ofShop(HttpMethod method, String path) {
+        return RequestHeaders.builder(method, path)
+                .add("x-scope-orgid", "shop")
+                .add("content-type", "application/json");
+    }
+
     /** The outcomes of an empty redaction over HTTP, and over gRPC on both ports. */
     private static List<String> redactions(TempoProcess tempo, String header, String value) {
         RequestHeadersBuilder request =
@@ -425,10 +588,9 @@ final class AccessTest {
                     continue;
                 }
                 String path = examplePath(route.route().patternString());
-                boolean grpc = path.matches("/[\\w.]+\\.\\w+/\\w+");
-                Set<HttpMethod> methods = route.route().methods();
-                boolean any = methods.containsAll(HttpMethod.knownMethods());
-                for (HttpMethod method : grpc || any ? Set.of(HttpMethod.POST) : methods) {
+                boolean grpc = path.matches(GRPC);
+                String query = grpc || path.matches(STRICT) ? "" : "?start=x";
+                for (HttpMethod method : methods(route, grpc)) {
                     Access access = receiver ? Access.WRITE : required(method + " " + path);
                     assertThat(Access.of(route)).as("%s %s", method, path).contains(access);
                     seen.add(access);
@@ -438,7 +600,7 @@ final class AccessTest {
                             String outcome =
                                     outcome(
                                             client,
-                                            request(method, path + (grpc ? "" : "?start=x"), caller)
+                                            request(method, path + query, caller)
                                                     .add("content-type", "application/" + type)
                                                     .add("x-scope-orgid", "shop")
                                                     .build());
@@ -459,6 +621,12 @@ final class AccessTest {
         }
         assertThat(wrong).isEmpty();
         return seen;
+    }
+
+    private static Set<HttpMethod> methods(ServiceConfig route, boolean grpc) {
+        Set<HttpMethod> methods = route.route().methods();
+        boolean any = methods.containsAll(HttpMethod.knownMethods());
+        return grpc || any ? Set.of(HttpMethod.POST) : methods;
     }
 
     private static Access required(String route) {

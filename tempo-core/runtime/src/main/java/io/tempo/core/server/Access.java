@@ -39,7 +39,7 @@ public enum Access implements Function<HttpService, HttpService> {
     /** As {@link #READ}, but refused to pages of other sites, as the MCP specification demands. */
     MCP,
 
-    /** Redacts traces or changes limits of a tenant. */
+    /** Changes the limits of a tenant, or reads its redactions. */
     ADMIN,
 
     /**
@@ -47,6 +47,19 @@ public enum Access implements Function<HttpService, HttpService> {
      * enough for the tenant, with {@link Requester#requireAdmin}.
      */
     ADMIN_OR_READ,
+
+    /**
+     * As {@link #ADMIN}, for a route that deletes traces permanently: {@link PermanentDeletion}
+     * must allow the request too.
+     */
+    PERMANENT_DELETION,
+
+    /**
+     * As {@link #ADMIN_OR_READ}, for a route that deletes permanently only if a pin is the last
+     * copy of a span. In that case the service calls {@link PermanentDeletion#authorize}.
+     */
+    UNPIN,
+
     /**
      * Shows or controls the whole process: requires the admin role, with multitenancy for all
      * tenants. A link on any page can cause a GET, so a route that changes something must not

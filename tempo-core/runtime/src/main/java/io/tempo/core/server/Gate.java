@@ -55,13 +55,15 @@ public final class Gate implements DecoratingHttpServiceFunction {
      * @param tokens checks the tokens of clients; empty if they need none
      * @param internalToken required of other components, if there is one
      * @param protectMetrics whether routes with {@link Access#METRICS} need a token
+     * @param redactionEnabled the key {@code redaction_enabled}; see {@link PermanentDeletion}
      */
     public record Rules(
             boolean multitenancy,
             List<String> allowedHosts,
             Optional<Authenticator> tokens,
             InternalToken internalToken,
-            boolean protectMetrics) {}
+            boolean protectMetrics,
+            Optional<Boolean> redactionEnabled) {}
 
     /** A count of refused requests, with the time and the reason of the last. */
     public record RefusedSenders(long requests, Instant last, String reason) {}
@@ -89,13 +91,23 @@ public final class Gate implements DecoratingHttpServiceFunction {
     /** A gate that asks for no credentials. */
     public static Gate open(boolean multitenancy) {
         return new Gate(
-                new Rules(multitenancy, List.of(), Optional.empty(), InternalToken.NONE, false),
+                new Rules(
+                        multitenancy,
+                        List.of(),
+                        Optional.empty(),
+                        InternalToken.NONE,
+                        false,
+                        Optional.empty()),
                 new SimpleMeterRegistry());
     }
 
     /** Whether clients need a token. */
     public boolean requiresTokens() {
         return rules.tokens().isPresent();
+    }
+
+    Optional<Boolean> redactionEnabled() {
+        return rules.redactionEnabled();
     }
 
     /** The credentials for calls to other components and peers. */
@@ -221,7 +233,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
                                     + " does not name");
                 }
             }
-            case ADMIN, ADMIN_OR_READ, OPERATOR -> {
+            case ADMIN, ADMIN_OR_READ, PERMANENT_DELETION, UNPIN, OPERATOR -> {
                 if (access == Access.OPERATOR && reads) {
                     return;
                 }
@@ -260,7 +272,8 @@ public final class Gate implements DecoratingHttpServiceFunction {
                 && switch (access) {
                     case OPEN, INTERNAL -> false;
                     case METRICS -> rules.protectMetrics();
-                    case WRITE, READ, MCP, ADMIN, ADMIN_OR_READ, OPERATOR -> true;
+                    case WRITE, READ, MCP, OPERATOR -> true;
+                    case ADMIN, ADMIN_OR_READ, PERMANENT_DELETION, UNPIN -> true;
                 };
     }
 
@@ -300,6 +313,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
                 new Requester(access, identity, rules.multitenancy(), request.headers());
         try {
             requester.authorize();
+            if (access == Access.PERMANENT_DELETION) {
+                PermanentDeletion.authorize(requester, ctx);
+            }
         } catch (RequestException e) {
             // Collectors and proxies do not always show the answer to anyone.
             warnings.warn(requester.caller(), "refused a request: {}", e.getMessage());

@@ -70,6 +70,10 @@ public final class Requester {
         }
     }
 
+    Access access() {
+        return access;
+    }
+
     void attachTo(ServiceRequestContext ctx) {
         ctx.setAttr(KEY, this);
     }
@@ -113,8 +117,8 @@ public final class Requester {
         return switch (access) {
             case WRITE -> new Role[] {Role.WRITE};
             case READ, MCP, METRICS -> new Role[] {Role.READ};
-            case ADMIN, OPERATOR -> new Role[] {Role.ADMIN};
-            case ADMIN_OR_READ -> new Role[] {Role.ADMIN, Role.READ};
+            case ADMIN, PERMANENT_DELETION, OPERATOR -> new Role[] {Role.ADMIN};
+            case ADMIN_OR_READ, UNPIN -> new Role[] {Role.ADMIN, Role.READ};
             case OPEN, INTERNAL -> throw new IllegalStateException(access + " has no role");
         };
     }

@@ -107,7 +107,8 @@ class GateTest {
                                 config.auth().isPresent()
                                         ? InternalToken.of(config.auth().get())
                                         : InternalToken.NONE,
-                                config.auth().map(AuthConfig::protectMetrics).orElse(false)),
+                                config.auth().map(AuthConfig::protectMetrics).orElse(false),
+                                config.redactionEnabled()),
                         new SimpleMeterRegistry());
         ServerBuilder builder =
                 Servers.builder(
@@ -385,7 +386,14 @@ class GateTest {
         start("server: {allowed_hosts: [tempo.example]}");
         String own = "origin: http://127.0.0.1:" + server.activeLocalPort();
         for (Access access :
-                List.of(Access.WRITE, Access.MCP, Access.ADMIN, Access.OPERATOR, Access.INTERNAL)) {
+                List.of(
+                        Access.WRITE,
+                        Access.MCP,
+                        Access.ADMIN,
+                        Access.PERMANENT_DELETION,
+                        Access.UNPIN,
+                        Access.OPERATOR,
+                        Access.INTERNAL)) {
             for (String header :
                     List.of(
                             OTHER_SITE,

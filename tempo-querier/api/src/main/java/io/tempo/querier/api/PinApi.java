@@ -14,8 +14,10 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.PermanentDeletion;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.UrlParameters;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
@@ -47,6 +49,15 @@ final class PinApi {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int CONCURRENT_READS = 32;
 
+    private static final UrlParameters LISTING =
+            UrlParameters.none("a trace id belongs in the path, as in /api/pins/ID");
+    private static final UrlParameters PINNING =
+            UrlParameters.none("a note belongs in the JSON body, as in {\"note\": \"text\"}");
+    private static final UrlParameters UNPINNING =
+            new UrlParameters(
+                    List.of("force"),
+                    "the request removes all pins of the trace in its path; GET lists them");
+
     private static final Comparator<ObjectNode> NEWEST_FIRST =
             Comparator.<ObjectNode>comparingLong(pin -> -pin.path("pinnedUnixMs").asLong())
                     .thenComparing(pin -> pin.path("traceID").asText());
@@ -67,15 +78,18 @@ final class PinApi {
 
     void register(ServerBuilder server, String path, ApiHandler handler) {
         String one = path + "/{traceID}";
-        server.route().get(path).build(service(Access.READ, handler, this::list));
-        server.route().get(one).build(service(Access.READ, handler, this::ofTrace));
-        server.route().post(one).build(service(Access.ADMIN_OR_READ, handler, this::pin));
-        server.route().delete(one).build(service(Access.ADMIN_OR_READ, handler, this::unpin));
+        server.route().get(path).build(service(Access.READ, LISTING, handler, this::list));
+        server.route().get(one).build(service(Access.READ, LISTING, handler, this::ofTrace));
+        server.route().post(one).build(service(Access.ADMIN_OR_READ, PINNING, handler, this::pin));
+        server.route().delete(one).build(service(Access.UNPIN, UNPINNING, handler, this::unpin));
     }
 
     private static HttpService service(
-            Access access, ApiHandler handler, ApiHandler.Endpoint endpoint) {
-        return access.apply(
+            Access access,
+            UrlParameters parameters,
+            ApiHandler handler,
+            ApiHandler.Endpoint endpoint) {
+        HttpService service =
                 handler.service(call -> {
                     try {
                         return endpoint.serve(call);
@@ -85,7 +99,8 @@ final class PinApi {
                         throw new ApiException(
                                 HttpStatus.SERVICE_UNAVAILABLE, FileFailure.describe(e));
                     }
-                }));
+                });
+        return access.apply(parameters.apply(service));
     }
 
     private HttpResponse list(ApiCall call) throws IOException {
@@ -143,9 +158,20 @@ final class PinApi {
     private HttpResponse unpin(ApiCall call) throws Exception {
         String caller = authorize(call);
         TraceId id = id(call);
-        unpinning.unpin(call.caller(), id, call.parameters().bool("force", false));
+        boolean force = call.parameters().bool("force", false);
+        unpinning.unpin(call.caller(), id, force, deletionRefusal(call));
         LOG.info("trace {} of tenant {} unpinned by {}", id.toHex(), call.caller().first(), caller);
         return respond(call, List.of());
+    }
+
+    /** Why the request may not delete permanently; empty if it may. */
+    private static Optional<String> deletionRefusal(ApiCall call) {
+        try {
+            PermanentDeletion.authorize(call.ctx());
+            return Optional.empty();
+        } catch (RequestException e) {
+            return Optional.of(e.getMessage());
+        }
     }
 
     /** Checks that the request may change the pins of one tenant, and returns its caller's name. */

@@ -22,6 +22,7 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.UrlParameters;
 import io.tempo.core.storage.PreconditionFailedException;
 
 import org.slf4j.Logger;
@@ -74,19 +75,30 @@ public final class OverridesApi {
      */
     public void register(ServerBuilder http, String prefix) {
         String path = prefix + "/api/overrides";
-        http.route().get(path).build(service(Access.READ, (ctx, tenant, _) -> get(ctx, tenant)));
-        http.route().post(path).build(service(Access.ADMIN, this::replace));
-        http.route().delete(path).build(service(Access.ADMIN, this::replace));
-        http.route().patch(path).build(service(Access.ADMIN, this::patch));
+        UrlParameters reading =
+                new UrlParameters(List.of("scope"), "the response always has all limits");
+        UrlParameters writing =
+                new UrlParameters(
+                        List.of(SKIP_CHECK),
+                        "limits belong in the JSON body of a POST or PATCH, and the ETag in the"
+                                + " header If-Match");
+        http.route()
+                .get(path)
+                .build(service(Access.READ, reading, (ctx, tenant, _) -> get(ctx, tenant)));
+        http.route().post(path).build(service(Access.ADMIN, writing, this::replace));
+        http.route().delete(path).build(service(Access.ADMIN, writing, this::replace));
+        http.route().patch(path).build(service(Access.ADMIN, writing, this::patch));
     }
 
-    private static HttpService service(Access access, Endpoint endpoint) {
-        return access.apply((ctx, request) ->
-                HttpResponse.of(
-                        request.aggregate()
-                                .thenApplyAsync(
-                                        whole -> answer(endpoint, ctx, whole.content()),
-                                        ctx.blockingTaskExecutor())));
+    private static HttpService service(Access access, UrlParameters parameters, Endpoint endpoint) {
+        HttpService service =
+                (ctx, request) ->
+                        HttpResponse.of(
+                                request.aggregate()
+                                        .thenApplyAsync(
+                                                whole -> answer(endpoint, ctx, whole.content()),
+                                                ctx.blockingTaskExecutor()));
+        return access.apply(parameters.apply(service));
     }
 
     private static HttpResponse answer(

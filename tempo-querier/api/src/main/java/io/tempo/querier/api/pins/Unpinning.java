@@ -14,10 +14,14 @@ import io.tempo.querier.job.SpanFilter;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 
 /** Removes the pins of a trace, and protects those that are its last copy. Thread-safe. */
 public final class Unpinning {
+
+    private static final String LAST_COPY =
+            "the pin may be the last copy of this trace, or of some of its spans; ";
 
     private final QueryFrontend frontend;
     private final BiFunction<Caller, TraceId, QueryContext> lookups;
@@ -41,19 +45,23 @@ public final class Unpinning {
      * Deletes all pins of a trace.
      *
      * @param force whether to do so even if they may have the last copy of some spans
-     * @throws ApiException if there is no pin, or {@code force} is needed
+     * @param deletionRefusal why the caller may not delete a last copy; empty if it may
+     * @throws ApiException 404 if there is no pin. For a last copy, 403 with the refusal, or else
+     *     409 without {@code force}
      */
-    public void unpin(Caller caller, TraceId id, boolean force)
+    public void unpin(Caller caller, TraceId id, boolean force, Optional<String> deletionRefusal)
             throws ApiException, IOException, InterruptedException {
         List<Pin> pins = store.list(caller.first(), id);
         if (pins.isEmpty()) {
             throw new ApiException(HttpStatus.NOT_FOUND, "trace " + id.toHex() + " is not pinned");
         }
-        if (!force && isLastCopy(caller, id)) {
-            throw new ApiException(
-                    HttpStatus.CONFLICT,
-                    "the pin may be the last copy of this trace, or of some of its spans; to delete"
-                            + " them for good, add force=true");
+        boolean mayDeleteLastCopy = force && deletionRefusal.isEmpty();
+        if (!mayDeleteLastCopy && isLastCopy(caller, id)) {
+            throw deletionRefusal.isPresent()
+                    ? new ApiException(HttpStatus.FORBIDDEN, LAST_COPY + deletionRefusal.get())
+                    : new ApiException(
+                            HttpStatus.CONFLICT,
+                            LAST_COPY + "to delete them for good, add force=true");
         }
         for (Pin pin : pins) {
             store.delete(pin);

@@ -1,4 +1,4 @@
-package io.tempo.app.ui;
+package io.tempo.core.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,9 +1,7 @@
-package io.tempo.app.ui;
+package io.tempo.core.server;
 
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
-
-import io.tempo.core.server.ListenAddress;
 
 import java.net.InetAddress;
 import java.util.Objects;
@@ -11,7 +9,7 @@ import java.util.regex.Pattern;
 
 /**
  * Recognizes the use of a server from its own machine. Without tokens, only such requests may
- * submit a redaction, and only a developer's own server offers to delete all traces.
+ * delete traces permanently, and only a developer's own server offers to delete all traces.
  */
 public final class LocalUse {
 
@@ -26,7 +24,7 @@ public final class LocalUse {
     private LocalUse() {}
 
     /** Whether a server has no configuration file, and listens only on a loopback address. */
-    static boolean isLocalServer(boolean isUnconfigured, String listenAddress) {
+    public static boolean isLocalServer(boolean isUnconfigured, String listenAddress) {
         if (!isUnconfigured) {
             return false;
         }
