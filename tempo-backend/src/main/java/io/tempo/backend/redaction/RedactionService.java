@@ -53,7 +53,7 @@ public final class RedactionService {
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
                         .build(),
-                Access.ADMIN);
+                Access.PERMANENT_DELETION);
     }
 
     private void call(
