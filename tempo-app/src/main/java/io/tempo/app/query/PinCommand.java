@@ -1,10 +1,14 @@
 package io.tempo.app.query;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
@@ -15,6 +19,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /** {@code tempo pin}. */
 @Command(
@@ -36,13 +43,15 @@ public final class PinCommand extends ClientCommand {
     @Option(names = "--remove", description = "unpin the trace")
     private boolean remove;
 
-    @Option(names = "--yes", description = "do not ask if the pin is the trace's last copy")
+    @Option(
+            names = "--yes",
+            description = "do not ask before removing several pins, or the last copy")
     private boolean yes;
 
     @Override
     void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
-        TempoApi.Answer answer = send(api);
+        TempoApi.Answer answer = send(api, terminal, out);
         notices.report(answer.announced());
         JsonNode pins = answer.json().path("pins");
         if (json) {
@@ -54,7 +63,8 @@ public final class PinCommand extends ClientCommand {
         }
     }
 
-    private TempoApi.Answer send(TempoApi api) throws CommandFailedException {
+    private TempoApi.Answer send(TempoApi api, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
         if (trace == null ? remove || note != null : trace.isBlank()) {
             throw wrong("expected a trace id");
         }
@@ -66,10 +76,32 @@ public final class PinCommand extends ClientCommand {
         }
         ApiRequest request = new ApiRequest("api", "pins", trace);
         if (remove) {
+            if (!yes
+                    && Confirmation.isPossible()
+                    && !confirmsSeveral(api, request, terminal, out)) {
+                throw new CommandFailedException("nothing was deleted");
+            }
             return api.delete(request, () -> yes || confirmsLoss());
         }
         String text = note == null ? "" : note;
         return api.post(request, Json.MAPPER.createObjectNode().put("note", text).toString());
+    }
+
+    /** If the trace has several pins, shows them and asks whether to remove all. */
+    private boolean confirmsSeveral(
+            TempoApi api, ApiRequest request, Terminal terminal, PrintWriter out) {
+        try {
+            JsonNode pins = api.get(request).json().path("pins");
+            if (pins.size() <= 1) {
+                return true;
+            }
+            show(pins, terminal, out);
+        } catch (CommandFailedException e) {
+            // A token with only the role admin may remove pins, but not list them.
+            out.println("cannot list the pins: " + e.getMessage());
+        }
+        out.flush();
+        return confirms("Remove all pins of this trace, with their notes?", "add --yes");
     }
 
     private boolean confirmsLoss() {
@@ -86,25 +118,44 @@ public final class PinCommand extends ClientCommand {
                         new Table.Column("SERVICE", false, 12),
                         new Table.Column("OPERATION", false, 16),
                         new Table.Column("SIZE", true, 0));
-        for (JsonNode pin : pins) {
-            boolean isReadable = pin.has("pinnedUnixMs");
+        Map<String, List<JsonNode>> byTrace =
+                pins.valueStream()
+                        .collect(
+                                groupingBy(
+                                        pin -> pin.path("traceID").asText(),
+                                        LinkedHashMap::new,
+                                        toList()));
+        byTrace.forEach((id, ofTrace) -> {
+            // Damaged pins, which do not describe the trace, come last.
+            JsonNode newest = ofTrace.getFirst();
             table.add(
-                    pin.path("traceID").asText(),
-                    isReadable ? IncidentsCommand.time(pin.path("startUnixMs"), terminal) : "",
-                    pin.path("service").asText(),
-                    pin.path("operation").asText(),
-                    Quantity.bytes(pin.path("bytes").asLong()));
-            if (isReadable) {
-                String note = pin.path("note").asText();
-                table.addWrapped(
-                        "  pinned %s by %s%s"
-                                .formatted(
-                                        IncidentsCommand.time(pin.path("pinnedUnixMs"), terminal),
-                                        pin.path("pinnedBy").asText(),
-                                        note.isEmpty() ? "" : ": " + note),
-                        terminal.width());
-            }
-        }
+                    id,
+                    isReadable(newest)
+                            ? IncidentsCommand.time(newest.path("startUnixMs"), terminal)
+                            : "",
+                    newest.path("service").asText(),
+                    newest.path("operation").asText(),
+                    Quantity.bytes(
+                            ofTrace.stream().mapToLong(pin -> pin.path("bytes").asLong()).sum()));
+            ofTrace.stream()
+                    .filter(PinCommand::isReadable)
+                    .map(pin -> noteLine(pin, terminal))
+                    .distinct()
+                    .forEach(line -> table.addWrapped(line, terminal.width()));
+        });
         table.print(terminal, out);
+    }
+
+    private static boolean isReadable(JsonNode pin) {
+        return pin.has("pinnedUnixMs");
+    }
+
+    private static String noteLine(JsonNode pin, Terminal terminal) {
+        String note = pin.path("note").asText();
+        return "  pinned %s by %s%s"
+                .formatted(
+                        IncidentsCommand.time(pin.path("pinnedUnixMs"), terminal),
+                        pin.path("pinnedBy").asText(),
+                        note.isEmpty() ? "" : ": " + note);
     }
 }

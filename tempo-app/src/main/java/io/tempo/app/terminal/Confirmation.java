@@ -11,18 +11,23 @@ public final class Confirmation {
 
     private Confirmation() {}
 
+    /** Whether there is a terminal on which to ask. */
+    @SuppressWarnings("SystemConsoleNull") // since Java 25, it is null again without a terminal
+    public static boolean isPossible() {
+        Console console = System.console();
+        return console != null && console.isTerminal();
+    }
+
     /**
      * Whether the user answers a question with yes.
      *
      * @throws ParameterException with the text {@code withoutTerminal}, if there is nobody to ask
      */
-    @SuppressWarnings("SystemConsoleNull") // since Java 25, it is null again without a terminal
     public static boolean ask(CommandLine command, String question, String withoutTerminal) {
-        Console console = System.console();
-        if (console == null || !console.isTerminal()) {
+        if (!isPossible()) {
             throw new ParameterException(command, withoutTerminal);
         }
-        String answer = console.readLine("%s [y/N] ", question);
+        String answer = System.console().readLine("%s [y/N] ", question);
         return answer != null && answer.strip().toLowerCase(Locale.ROOT).startsWith("y");
     }
 }

@@ -64,11 +64,11 @@ final class PinTest {
     }
 
     /** Restarts with nothing but the pins, as after retention. */
-    private void dropAllButPins() throws Exception {
+    private void dropAllButPins(String... yaml) throws Exception {
         stop();
         FileTrees.delete(folder.resolve("blocks/single-tenant"));
         FileTrees.delete(folder.resolve("live"));
-        start();
+        start(yaml);
     }
 
     private void send(String trace, int span, int parent, int kind, String name, String... headers)
@@ -211,8 +211,10 @@ final class PinTest {
         assertThat(run("pin", TRACE).code()).isZero();
         assertThat(run("pin", TRACE, "--remove").out()).contains("unpinned");
         assertThat(run("pin", TRACE, "--note", "INC-7 \u001b[31m").code()).isZero();
+        assertThat(run("pin", TRACE, "--note", "INC-8").code()).isZero();
         assertThat(run("pin").out())
-                .contains(TRACE, "shop", "GET /cart", "by anonymous: INC-7")
+                .containsOnlyOnce(TRACE)
+                .contains("shop", "GET /cart", "by anonymous: INC-7", "by anonymous: INC-8")
                 .doesNotContain("\u001b");
 
         dropAllButPins();
@@ -229,6 +231,57 @@ final class PinTest {
         assertThat(pinFiles()).isEmpty();
         assertThat(run("pin", TRACE, "--remove").err()).contains("is not pinned");
         assertThat(run("pin", "--remove").code()).isEqualTo(2);
+    }
+
+    @Test
+    void withoutTokensARemoteClientDeletesTheLastCopyOnlyIfRedactionsAreOpen() throws Exception {
+        String[] remote = {"X-Forwarded-For", "192.0.2.7"};
+        start();
+        sendAndPin(TRACE, "GET /cart");
+        expect(unpin(api, TRACE + "?force=true", remote), 200);
+        expect(pin(api, TRACE, "", remote), 200);
+        sendAndPin(OTHER, "GET /cart");
+
+        dropAllButPins("redaction_enabled: false");
+        expect(unpin(api, TRACE, remote), 403, "last copy", "auth.tokens_file");
+        expect(unpin(api, TRACE + "?force=true", remote), 403, "last copy");
+        assertThat(spanNames("")).hasSize(1);
+        expect(unpin(api, OTHER + "?force=true"), 200);
+
+        dropAllButPins("redaction_enabled: true");
+        expect(unpin(api, TRACE, remote), 409, "force=true");
+        expect(unpin(api, TRACE + "?force=true", remote), 200);
+        assertThat(pinFiles()).isEmpty();
+    }
+
+    @Test
+    void withTokensOnlyTheRoleAdminDeletesTheLastCopy() throws Exception {
+        String tokens =
+                """
+                tokens:
+                  - {name: reader, sha256: '%s', tenants: ['*'], roles: [read]}
+                  - {name: admin, sha256: '%s', tenants: ['*'], roles: [admin]}
+                """
+                        .formatted(
+                                Hashing.sha256().hashString("reader", UTF_8),
+                                Hashing.sha256().hashString("admin", UTF_8));
+        start();
+        sendAndPin(TRACE, "GET /cart");
+        dropAllButPins(
+                "redaction_enabled: false",
+                "auth: {tokens_file: '%s'}"
+                        .formatted(Files.writeString(folder.resolve("t"), tokens)),
+                "overrides: {defaults: {pins: {allow_read_role: true}}}");
+        String forced = TRACE + "?force=true";
+
+        expect(
+                unpin(api, forced, "Authorization", "Bearer reader"),
+                403,
+                "last copy",
+                "role admin");
+        assertThat(pinFiles()).hasSize(1);
+        expect(unpin(api, forced, "Authorization", "Bearer admin", "Via", "1.1 proxy"), 200);
+        assertThat(pinFiles()).isEmpty();
     }
 
     @Test
