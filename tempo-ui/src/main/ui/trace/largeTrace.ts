@@ -1,4 +1,4 @@
-import { valuesOf } from '../api/metrics';
+import { countOf, valuesOf } from '../api/metrics';
 import { fieldNames } from '../api/tags';
 import { literalOf, textOf } from '../api/values';
 import type { Range } from '../state/range';
@@ -6,9 +6,15 @@ import type { Trace } from './model';
 import type { Group } from './statistics';
 
 /** The range of span start times in a trace, in seconds. */
-export function secondsOf({ start, duration }: Trace): Range {
+function secondsOf({ start, duration }: Trace): Range {
   const first = Number(start / 1_000_000_000n);
-  return { start: first, end: first + Math.ceil(duration / 1e9) + 1 };
+  // Metrics queries leave out a span that starts exactly at the start of their range.
+  return { start: first - 1, end: first + Math.ceil(duration / 1e9) + 1 };
+}
+
+/** How many spans of a trace queries find. They miss those that only a pin keeps. */
+export function searchableSpans(id: string, trace: Trace): Promise<number> {
+  return countOf(`{ trace:id = "${id}" }`, secondsOf(trace));
 }
 
 /** Names of the attributes of a trace that is too large to be read whole, as `span.NAME` and `resource.NAME`. */

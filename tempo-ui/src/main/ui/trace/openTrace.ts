@@ -7,7 +7,7 @@ import type { Annotations } from './annotations';
 import type { Fields } from './changes';
 import type { Move } from './clocks';
 import { otlpOf } from './file';
-import { attributesOfLarge, groupsOfLarge } from './largeTrace';
+import { attributesOfLarge, groupsOfLarge, searchableSpans } from './largeTrace';
 import { AS_STORED, eventsWith, LOGGED_EXCEPTION } from './logged';
 import { ERROR, idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
@@ -18,7 +18,7 @@ import { BY, type Group } from './statistics';
 const FEW = 1000;
 /** The browser reads the values of at most this many spans; the server searches larger traces. */
 const SEARCHABLE = 5000;
-/** On request, it reads those of so many to compare them. */
+/** On request, it reads those of so many: to compare them, or to group those that queries do not find. */
 const COMPARABLE = 100_000;
 /** Of a span that is read by itself, so many logged exceptions are shown. */
 const MOST_LOGGED = 20;
@@ -161,10 +161,16 @@ export class OpenTrace {
     return this.analyst.annotations();
   }
 
+  /** Queries group a large trace, unless they miss some of its spans and the browser can read it instead. */
+  private async isGroupedByServer(): Promise<boolean> {
+    const { count, absent } = this.trace;
+    return !this.hasValues && (count > COMPARABLE || (await searchableSpans(this.id, this.trace)) >= count - absent);
+  }
+
   /** The spans by service, name, kind or an attribute. */
   async groups(by: string, signal: AbortSignal): Promise<Group[]> {
     if (!(by in BY)) {
-      if (!this.hasValues) {
+      if (await this.isGroupedByServer()) {
         return groupsOfLarge(this.id, this.trace, by, signal);
       }
       await this.readWhole();
@@ -174,7 +180,7 @@ export class OpenTrace {
 
   /** The attributes to group by, as `span.NAME` and `resource.NAME`. */
   async attributes(): Promise<string[]> {
-    if (!this.hasValues) {
+    if (await this.isGroupedByServer()) {
       return attributesOfLarge(this.id, this.trace);
     }
     await this.readWhole();

@@ -2,9 +2,10 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../../api/client';
-import { pin, unpin, type Pins } from '../../api/pins';
+import { pin, pinsOf, unpin, type Pin, type Pins } from '../../api/pins';
 import { count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
+import { PinNotes } from './PinNotes';
 
 interface PinProps {
   ids: string[];
@@ -52,29 +53,68 @@ export function PinButton({ ids, label, note = '', look, onDone }: PinProps) {
   );
 }
 
-/** Unpins a trace, and asks first if the pin may be its last copy. */
-export function UnpinButton({ id, onDone }: { id: string; onDone(pins: Pins): void }) {
-  const [failure, setFailure] = useState<unknown>();
-  const isLast = failure instanceof ApiError && failure.status === 409;
+/** Why unpinning has stopped: to ask about several pins or the last copy, or because it has failed. */
+type Pause = { reason: 'several' | 'last'; pins: Pin[] } | { reason: 'failed'; message: string };
+
+/**
+ * Removes all pins of a trace, and asks first if there are several, or if they may be its last copy. `onDone` gets a
+ * sentence that says what was removed.
+ */
+export function UnpinButton({ id, onDone }: { id: string; onDone(outcome: string): void }) {
+  const [pause, setPause] = useState<Pause>();
+  const remove = async (pins: Pin[], force: boolean) => {
+    try {
+      await unpin(id, force);
+      const removed = `${pins.length > 1 ? `All ${pins.length} pins of trace ${id} were` : `The pin of trace ${id} was`} removed.`;
+      onDone(force ? `${removed} Spans that had no other copy are deleted.` : removed);
+    } catch (failure) {
+      const status = failure instanceof ApiError ? failure.status : undefined;
+      if (status === 404) {
+        onDone(`Trace ${id} was no longer pinned.`);
+      } else if (status === 409) {
+        setPause({ reason: 'last', pins });
+      } else {
+        throw failure;
+      }
+    }
+  };
+  const begin = async () => {
+    // Someone may have added a pin since the page was loaded.
+    const { pins } = await pinsOf(id);
+    await (pins.length > 1 ? setPause({ reason: 'several', pins }) : remove(pins, false));
+  };
+  const fail = ({ message }: Error) => setPause({ reason: 'failed', message });
+  // One dialog may close after it has opened the next.
+  const close = () => setPause((now) => (now === pause ? undefined : now));
   return (
     <>
-      <button type="button" class="quiet" onClick={() => unpin(id, false).then(onDone, setFailure)}>
+      <button type="button" class="quiet" onClick={() => begin().catch(fail)}>
         Unpin
       </button>
-      {failure !== undefined && (
-        <Dialog
-          title={isLast ? 'Delete the last copy?' : 'The trace is still pinned'}
-          verb="Unpin"
-          danger={isLast}
-          act={() => unpin(id, isLast).then(onDone)}
-          onClose={() => setFailure(undefined)}
-        >
-          <p>
-            {isLast
-              ? 'The pin may be the last copy of this trace, or of some of its spans. They cannot be restored.'
-              : (failure as Error).message}
-          </p>
+      {pause?.reason === 'failed' ? (
+        <Dialog key={pause.reason} title="The trace is still pinned" verb="Try again" act={begin} onClose={close}>
+          <p>{pause.message}</p>
         </Dialog>
+      ) : (
+        pause && (
+          <Dialog
+            key={pause.reason}
+            title={pause.reason === 'last' ? 'Delete the last copy?' : `Remove all ${pause.pins.length} pins?`}
+            verb="Unpin"
+            danger
+            act={() => remove(pause.pins, pause.reason === 'last')}
+            onClose={close}
+          >
+            <p>
+              {pause.reason === 'last'
+                ? 'Unpinning may delete the last copy of this trace, or of some of its spans. They cannot be restored.'
+                : 'Unpinning removes every pin of this trace, with its note.'}
+            </p>
+            <div class="removed-pins" role="group" aria-label="Pins to remove" tabIndex={0}>
+              <PinNotes pins={pause.pins} />
+            </div>
+          </Dialog>
+        )
       )}
     </>
   );

@@ -4,6 +4,7 @@ import { count, duration } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
+import { receivedIn } from '../../trace/completing';
 import type { Time } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 import { BY, type Group } from '../../trace/statistics';
@@ -31,6 +32,7 @@ export function Statistics({ open, time }: { open: OpenTrace; time: Time }) {
   const most = found.reduce((largest, group) => Math.max(largest, shareOf(group)), 1);
   // Spans can outlast the root, so the path may be shorter than the trace.
   const path = found.reduce((sum, group) => sum + (group.path ?? 0), 0);
+  const uncounted = receivedIn(open.trace) - groups.reduce((sum, { spans }) => sum + spans, 0);
   return (
     <div class="statistics">
       <label>
@@ -47,6 +49,11 @@ export function Statistics({ open, time }: { open: OpenTrace; time: Time }) {
           </optgroup>
         </select>
       </label>
+      {uncounted > 0 && (
+        <p class="note">
+          {`These figures lack ${count(uncounted, 'span')}. A trace of this size is grouped by queries, which do not find spans that only a pin keeps. Service, operation and kind cover all spans.`}
+        </p>
+      )}
       <table class={by === chosen ? '' : 'older'}>
         <thead>
           <tr>

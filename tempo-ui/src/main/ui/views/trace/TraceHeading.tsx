@@ -46,7 +46,7 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
     order: view.order,
     limit: view.limit,
   };
-  const [changed, setChanged] = useState<Pins>();
+  const [changed, setChanged] = useState<Partial<Pins> & { outcome?: string }>();
   const { value: loaded } = useAnswer(
     async (signal) => (open.isFile ? undefined : pinsOf(open.id, signal)),
     [open.id],
@@ -118,7 +118,9 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
         {!open.isFile && maxPins > 0 && maxBytes > 0 && (
           <PinButton ids={[open.id]} label={pins.length > 0 ? 'Pin again' : 'Pin'} look="quiet" onDone={setChanged} />
         )}
-        {pins.length > 0 && <UnpinButton id={open.id} onDone={setChanged} />}
+        {pins.length > 0 && (
+          <UnpinButton id={open.id} onDone={(outcome) => setChanged({ maxPins, maxBytes, outcome })} />
+        )}
         {!open.isFile && <Download id={open.id} onOutcome={setNotSaved} />}
       </div>
       {pins.length > 0 && (
@@ -130,6 +132,11 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
               visible(`by ${pinnedBy} at ${time(pinnedUnixMs!)}${note && `: ${note}`}`),
             )
             .join(' · ')}
+        </p>
+      )}
+      {changed?.outcome && (
+        <p class="note unpinned" role="status">
+          {changed.outcome}
         </p>
       )}
       {notSaved !== undefined && <Problem failure={`Not downloaded: ${(notSaved as Error).message}`} />}
