@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 
 import io.tempo.core.config.S3Config;
 import io.tempo.core.json.Json;
+import io.tempo.core.storage.bucket.BucketSettings;
 
 import software.amazon.awssdk.utils.Md5Utils;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
@@ -32,6 +33,11 @@ final class RequestHeaders {
 
     private static final int CUSTOMER_KEY_BYTES = 32;
 
+    /** The folder with the logs and heartbeats of replicas. */
+    private static final String PEERS = "@peers/";
+
+    private final String storageClass;
+    private final String prefix;
     private final Map<String, String> reading = new LinkedHashMap<>();
     private final Map<String, String> writing = new LinkedHashMap<>();
     private final Map<String, String> copying = new LinkedHashMap<>();
@@ -40,9 +46,8 @@ final class RequestHeaders {
      * @throws IOException if a key for encryption is none
      */
     RequestHeaders(String block, S3Config config) throws IOException {
-        if (!config.storageClass().isEmpty()) {
-            copying.put("x-amz-storage-class", config.storageClass());
-        }
+        this.storageClass = config.storageClass();
+        this.prefix = BucketSettings.prefix(block + ".prefix", config.prefix());
         encrypt(block, config.sse());
         writing.putAll(copying);
         // A copy takes tags and metadata from its source.
@@ -122,13 +127,23 @@ final class RequestHeaders {
 
     private static String query(Map<String, String> tags) {
         StringJoiner query = new StringJoiner("&");
-        tags.forEach(
-                (name, value) ->
-                        query.add(
-                                SdkHttpUtils.urlEncode(name)
-                                        + '='
-                                        + SdkHttpUtils.urlEncode(value)));
+        tags.forEach((name, value) ->
+                query.add(SdkHttpUtils.urlEncode(name) + '=' + SdkHttpUtils.urlEncode(value)));
         return query.toString();
+    }
+
+    /**
+     * The storage class of a new object; null for the bucket's default. Colder classes cost more
+     * for each write and bill a minimum size and duration, so objects that live for seconds get
+     * none: those of replicas, and the lease and its trial objects, which are outside of all
+     * folders.
+     *
+     * @param name the object's name in the bucket, with the store's prefix
+     */
+    String storageClass(String name) {
+        String key = name.substring(prefix.length());
+        boolean isShortLived = key.startsWith(PEERS) || !key.contains("/");
+        return storageClass.isEmpty() || isShortLived ? null : storageClass;
     }
 
     /** For requests that read an object or write a part of one. */

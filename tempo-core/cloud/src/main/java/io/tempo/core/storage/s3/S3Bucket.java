@@ -3,9 +3,9 @@ package io.tempo.core.storage.s3;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
-import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
+import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.ResponseBody;
 
 import org.slf4j.Logger;
@@ -64,6 +64,7 @@ final class S3Bucket implements Bucket {
     private final ReplaceablePool pool;
     private final String bucket;
     private final String endpoint;
+    private final RequestHeaders headers;
     private final WriteChecksums checksums = new WriteChecksums();
     private final AwsRequestOverrideConfiguration asking;
     private final AwsRequestOverrideConfiguration reading;
@@ -89,6 +90,7 @@ final class S3Bucket implements Bucket {
         this.pool = pool;
         this.bucket = bucket;
         this.endpoint = endpoint;
+        this.headers = headers;
         this.asking = options(READ_LIMIT, Map.of());
         this.reading = options(READ_LIMIT, headers.reading());
         this.writing = options(WRITE_LIMIT, headers.writing());
@@ -236,7 +238,7 @@ final class S3Bucket implements Bucket {
     private PutObjectResponse put(String name, Payload content, PutObjectRequest.Builder request)
             throws BucketException {
         RequestBody body = body(content);
-        request.bucket(bucket).key(name);
+        request.bucket(bucket).key(name).storageClass(headers.storageClass(name));
         return write(body, md5 -> client.putObject(request.contentMD5(md5).build(), body));
     }
 
@@ -338,6 +340,7 @@ final class S3Bucket implements Bucket {
                         .sourceKey(from)
                         .destinationBucket(bucket)
                         .destinationKey(to)
+                        .storageClass(headers.storageClass(to))
                         .overrideConfiguration(copying)
                         .build();
         send(() -> client.copyObject(request));
@@ -350,6 +353,7 @@ final class S3Bucket implements Bucket {
                         .bucket(bucket)
                         .key(name)
                         .metadata(Map.of(UPLOAD_MARK, mark))
+                        .storageClass(headers.storageClass(name))
                         .overrideConfiguration(writing)
                         .build();
         return new Parts(name, send(() -> client.createMultipartUpload(request)).uploadId());
@@ -408,14 +412,9 @@ final class S3Bucket implements Bucket {
 
         @Override
         public void abort() throws BucketException {
-            send(
-                    () ->
-                            client.abortMultipartUpload(
-                                    r ->
-                                            r.bucket(bucket)
-                                                    .key(name)
-                                                    .uploadId(id)
-                                                    .overrideConfiguration(asking)));
+            send(() ->
+                    client.abortMultipartUpload(r ->
+                            r.bucket(bucket).key(name).uploadId(id).overrideConfiguration(asking)));
         }
     }
 }

@@ -14,9 +14,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.util.Base64;
+import java.util.List;
 
 /** What configuration adds to requests, as a server sees it. */
 @Tag("slow")
@@ -66,6 +69,35 @@ class RequestHeadersTest {
         assertThat(put.header("x-amz-meta-k")).contains("v");
         assertThat(put.header("Authorization").orElseThrow())
                 .contains("x-amz-meta-k;x-amz-storage-class;x-amz-tagging");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "traces/eu"})
+    void shortLivedObjectsGetNoStorageClass(String prefix) throws IOException {
+        String bucket = S3TestServer.shared().newBucket();
+        try (S3ObjectStore store =
+                TestBucket.open(
+                        server.port(), bucket, "storage_class: STANDARD_IA", "prefix: '" + prefix + "'")) {
+            store.putIfAbsent("@peers/log/a/0", new byte[1]);
+            store.put("@peers/members/a.json", new byte[1]);
+            String lease = store.putIfAbsent("backend-scheduler.json", new byte[1]);
+            store.putIfUnchanged("backend-scheduler.json", new byte[2], lease);
+            store.put("backend-scheduler.json", new byte[3]);
+            assertThat(storageClasses()).hasSize(5).containsOnly("none");
+
+            store.put("peers/block/meta.json", new byte[1]);
+            store.rename("peers/block/meta.json", "peers/block/meta.compacted.json");
+            store.put("@pins/peers/trace/pin.otlp", new byte[1]);
+            store.putIfAbsent("@overrides/peers/overrides.json", new byte[1]);
+            assertThat(storageClasses().stream().skip(5)).hasSize(4).containsOnly("STANDARD_IA");
+        }
+    }
+
+    private List<String> storageClasses() {
+        return server.requests().stream()
+                .filter(request -> request.method().equals("PUT"))
+                .map(request -> request.header("x-amz-storage-class").orElse("none"))
+                .toList();
     }
 
     @Test
