@@ -7,7 +7,7 @@
 peers:
   enabled: true
   # Spans are in the bucket before they are acknowledged, so no disk has to survive.
-  # That is four writes per second however few spans arrive: about $52 a month per replica at S3's prices, or $13
+  # From four requests per second in total, each replica writes four times a second: about $52 a month at S3's prices, or $13
   # with log_interval: 1s. With log: local and persistent disks there are no such writes, but a lost
   # machine loses its recent spans.
   # log: bucket

@@ -17,6 +17,7 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.livestore.bucketlog.BucketLog;
 import io.tempo.livestore.bucketlog.LogPacing;
+import io.tempo.livestore.bucketlog.LogStoreCheck;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,7 +140,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         if (current == null) {
             LiveStoreFiles.delete(options.scratch);
             if (inBucket) {
-                BucketLog.checkStore(backend.store().objects());
+                LogStoreCheck.run(backend.store().objects());
                 flushLocalLog();
             }
         } else {

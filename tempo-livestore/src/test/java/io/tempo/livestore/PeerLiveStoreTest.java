@@ -14,9 +14,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.livestore.SimulatedPeers.Instance;
-import io.tempo.livestore.bucketlog.BucketLog;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -291,16 +289,6 @@ class PeerLiveStoreTest {
         assertThat(instance.query().missing()).singleElement().asString().contains("damaged");
         peers.pass(Duration.ofSeconds(60));
         peers.assertWhole(instance);
-    }
-
-    @Test
-    void aStoreThatIgnoresConditionsIsRefused() {
-        FaultyObjectStore store = new FaultyObjectStore(peers.bucket);
-        store.overlookConditions();
-
-        assertThatThrownBy(() -> BucketLog.checkStore(store))
-                .hasMessageContaining("peers.log: bucket needs an object store with conditional");
-        assertThat(peers.bucket.list("")).isEmpty();
     }
 
     @ParameterizedTest

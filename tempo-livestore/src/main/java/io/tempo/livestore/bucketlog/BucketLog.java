@@ -6,11 +6,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.peers.Peer;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectStore;
-import io.tempo.core.storage.PreconditionFailedException;
-import io.tempo.core.storage.UnsupportedConditionException;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -118,31 +115,6 @@ public final class BucketLog {
         this.writes = metrics.timer("tempo_peers_log_write_duration_seconds");
         this.writtenBytes = metrics.counter("tempo_peers_log_written_bytes_total");
         this.failedWrites = metrics.counter("tempo_peers_log_failed_writes_total");
-    }
-
-    /**
-     * Checks that a store refuses to overwrite an object when told so; fencing depends on it.
-     *
-     * @throws IOException if it does not, or cannot be asked
-     */
-    public static void checkStore(ObjectStore store) throws IOException {
-        String key = Peer.FOLDER + "trial-" + UUID.randomUUID();
-        String problem = "it overwrote an object despite If-None-Match";
-        try {
-            store.putIfAbsent(key, new byte[] {1});
-            store.putIfAbsent(key, new byte[] {2});
-        } catch (PreconditionFailedException expected) {
-            problem = null;
-        } catch (UnsupportedConditionException e) {
-            problem = e.getMessage();
-        }
-        store.delete(key);
-        if (problem != null) {
-            throw new IOException(
-                    "peers.log: bucket needs an object store with conditional writes, but "
-                            + problem
-                            + ". Upgrade the store or use peers.log: local");
-        }
     }
 
     /** Adds a record, and keeps the log from here on until its segment is {@link #release}d. */
