@@ -127,8 +127,12 @@ final class RequestHeaders {
 
     private static String query(Map<String, String> tags) {
         StringJoiner query = new StringJoiner("&");
-        tags.forEach((name, value) ->
-                query.add(SdkHttpUtils.urlEncode(name) + '=' + SdkHttpUtils.urlEncode(value)));
+        tags.forEach(
+                (name, value) ->
+                        query.add(
+                                SdkHttpUtils.urlEncode(name)
+                                        + '='
+                                        + SdkHttpUtils.urlEncode(value)));
         return query.toString();
     }
 

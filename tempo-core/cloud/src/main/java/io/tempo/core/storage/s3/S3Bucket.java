@@ -3,9 +3,9 @@ package io.tempo.core.storage.s3;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
-import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.ResponseBody;
 
 import org.slf4j.Logger;
@@ -412,9 +412,14 @@ final class S3Bucket implements Bucket {
 
         @Override
         public void abort() throws BucketException {
-            send(() ->
-                    client.abortMultipartUpload(r ->
-                            r.bucket(bucket).key(name).uploadId(id).overrideConfiguration(asking)));
+            send(
+                    () ->
+                            client.abortMultipartUpload(
+                                    r ->
+                                            r.bucket(bucket)
+                                                    .key(name)
+                                                    .uploadId(id)
+                                                    .overrideConfiguration(asking)));
         }
     }
 }
