@@ -20,8 +20,8 @@ export interface Pins {
 }
 
 /** The pins of a trace, or of the whole tenant. */
-export async function pinsOf(id: string | undefined, signal?: AbortSignal): Promise<Pins> {
-  return withoutReplaced(await askJson<Pins>(id ? `api/pins/${id}` : 'api/pins', {}, signal));
+export function pinsOf(id: string | undefined, signal?: AbortSignal): Promise<Pins> {
+  return askJson<Pins>(id ? `api/pins/${id}` : 'api/pins', {}, signal);
 }
 
 /** Resolves to all pins of the trace, which another server may not know yet. */
@@ -31,21 +31,10 @@ export async function pin(id: string, note: string): Promise<Pins> {
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ note }),
   });
-  return withoutReplaced((await response.json()) as Pins);
+  return response.json() as Promise<Pins>;
 }
 
 /** Removes all pins of a trace. Rejects with the status 404 if it has none, and without `force` with 409 if they may be the last copy. */
 export async function unpin(id: string, force: boolean): Promise<void> {
   await ask(apiAddress(`api/pins/${id}`, { force: String(force) }), { method: 'DELETE' });
-}
-
-/** A renewed pin exists beside the one that it replaces for a moment, with the same note, author and time. */
-function withoutReplaced(listed: Pins): Pins {
-  const distinct = new Map(
-    listed.pins.map((one) => [
-      one.pinnedUnixMs ? JSON.stringify([one.traceID, one.note, one.pinnedBy, one.pinnedUnixMs]) : one,
-      one,
-    ]),
-  );
-  return { ...listed, pins: [...distinct.values()] };
 }

@@ -153,7 +153,7 @@ final class JdkSetupTest {
         script(
                 "bin/mvn",
                 "[ $1 = -v ] && exit; echo compiled; mkdir -p tempo-app/target; touch -t"
-                    + " 209901010000 tempo-app/target/tempo.jar");
+                        + " 209901010000 tempo-app/target/tempo.jar");
         String start = "touch -c -t 200001010000 tempo-app/target/tempo.jar; ./tempo demo";
         String source = "tempo-core/model/src/main/A.java";
         script(source, "one");
@@ -202,7 +202,7 @@ final class JdkSetupTest {
                         "SumTest.java:9",
                         "WARNING: overflow",
                         "./build -pl tempo-core/model -am test -Dtest='SumTest#adds'"
-                            + " -Dtest.seed=42",
+                                + " -Dtest.seed=42",
                         "1 passed, 1 failed, 0 skipped")
                 .doesNotContain("noise", "Copying", "org.junit");
     }

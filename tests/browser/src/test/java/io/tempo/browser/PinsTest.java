@@ -22,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HexFormat;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Pinning on a trace's page, and the list of pins. */
@@ -230,14 +229,16 @@ class PinsTest {
         }
     }
 
-    /** Copies a trace's only pin, as in the moment of its renewal. */
+    /** Adds a later version of a trace's only pin, as its renewal does. */
     private static void duplicatePin(Path trace) throws IOException {
-        String id = UUID.randomUUID().toString();
         try (Stream<Path> files = Files.list(trace)) {
             for (Path file : files.toList()) {
                 Files.copy(
                         file,
-                        trace.resolve(file.getFileName().toString().replaceFirst("[^.]+", id)));
+                        trace.resolve(
+                                file.getFileName()
+                                        .toString()
+                                        .replaceFirst("-\\w{12}\\.", "-ffffffffffff.")));
             }
         }
     }
