@@ -85,10 +85,13 @@ record TenantSettings(
 
     CompactionPolicy compactionPolicy(TenantId tenant) {
         var limits = overrides.forTenant(tenant).compaction();
+        RetentionPolicy retention = retention(config, limits, retentionIsSet, isUnconfigured);
+        // A retention that is inherited from "*" must not delete the blocks that the default spares.
+        boolean spares = !retentionIsSet && overrides.hasDefaultRetention(tenant);
         return new CompactionPolicy(
                 limits.compactionDisabled(),
                 limits.compactionWindow(),
-                retention(config, limits, retentionIsSet, isUnconfigured),
+                spares ? retention.sparingEarlierBlocks() : retention,
                 overrides.forTenant(tenant).pins().maxBytes());
     }
 

@@ -320,9 +320,9 @@ public final class Retention {
                         .toList();
         if (!spared.isEmpty() && spareLogged.add(tenant.id())) {
             LOG.info(
-                    "{} blocks of tenant {} ({} bytes) are older than {}, the default of"
-                            + " backend_worker.compaction.block_retention. They are kept because an"
-                            + " earlier version or Tempo wrote them; set this key to delete them",
+                    "{} blocks of tenant {} ({} bytes) are older than {}, the default"
+                            + " retention. They are kept because an earlier version or Tempo wrote"
+                            + " them; set backend_worker.compaction.block_retention to delete them",
                     spared.size(),
                     tenant.id(),
                     bytes(spared),

@@ -11,21 +11,38 @@ import java.util.List;
  * The retention of a tenant.
  *
  * @param blocks time after the last span of a block; zero for ever
- * @param key the configuration key that sets it; "" for the default, which spares blocks of Tempo
- *     and of versions without retention
+ * @param key the configuration key that sets it; "" for the default
  * @param traces other retentions for the traces that queries find
  * @param maxBytes of all its blocks; 0 for no limit
  * @param yieldsToFullDisk whether its oldest blocks are deleted early if the disk is nearly full
+ * @param sparesEarlierBlocks whether {@code blocks} does not apply to the blocks of Tempo and of
+ *     versions without retention
  */
 public record RetentionPolicy(
         Duration blocks,
         String key,
         List<TraceRetention> traces,
         long maxBytes,
-        boolean yieldsToFullDisk) {
+        boolean yieldsToFullDisk,
+        boolean sparesEarlierBlocks) {
 
     public RetentionPolicy {
         traces = List.copyOf(traces);
+    }
+
+    /** A policy that spares earlier blocks only if it is the default. */
+    public RetentionPolicy(
+            Duration blocks,
+            String key,
+            List<TraceRetention> traces,
+            long maxBytes,
+            boolean yieldsToFullDisk) {
+        this(blocks, key, traces, maxBytes, yieldsToFullDisk, key.isEmpty());
+    }
+
+    /** This policy, with {@link #sparesEarlierBlocks}. */
+    public RetentionPolicy sparingEarlierBlocks() {
+        return new RetentionPolicy(blocks, key, traces, maxBytes, yieldsToFullDisk, true);
     }
 
     /**
@@ -40,6 +57,6 @@ public record RetentionPolicy(
 
     /** Whether a block is exempt because only the default retention is in force. */
     public boolean isSpared(BlockMeta block, Instant since) {
-        return key.isEmpty() && block.endTime().isBefore(since);
+        return sparesEarlierBlocks && block.endTime().isBefore(since);
     }
 }

@@ -41,8 +41,6 @@ public final class Overrides implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Overrides.class);
 
-    private static final String EVERY_OTHER = "*";
-
     private final OverridesConfig config;
     private final Function<String, TenantLimits> parser;
     private final PeriodicTask reloader;
@@ -58,7 +56,8 @@ public final class Overrides implements AutoCloseable {
     private Section defaultSection;
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
-    private Overrides(OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
+    private Overrides(
+            OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
         this.config = config;
         this.parser = parser;
         this.reloader =
@@ -78,7 +77,9 @@ public final class Overrides implements AutoCloseable {
         OverridesConfig config = loaded.config().overrides();
         Overrides overrides =
                 new Overrides(
-                        config, text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded), metrics);
+                        config,
+                        text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded),
+                        metrics);
         if (overrides.hasFile()) {
             overrides.load();
             if (config.perTenantOverridePeriod().isPositive()) {
@@ -106,8 +107,13 @@ public final class Overrides implements AutoCloseable {
         if (own != null) {
             return own;
         }
-        Limits others = current.byTenant().get(EVERY_OTHER);
+        Limits others = current.byTenant().get(TenantLimits.WILDCARD);
         return others != null ? others : config.defaults();
+    }
+
+    /** Whether a tenant is among {@link TenantLimits#withDefaultRetention}. */
+    public boolean hasDefaultRetention(TenantId tenant) {
+        return tenants.withDefaultRetention().contains(tenant.value());
     }
 
     /**
@@ -123,18 +129,17 @@ public final class Overrides implements AutoCloseable {
 
     private void merge() {
         Map<TenantId, Limits> merged = new HashMap<>();
-        userLimits.forEach(
-                (tenant, own) ->
-                        merged.put(
-                                tenant,
-                                Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
+        userLimits.forEach((tenant, own) ->
+                merged.put(
+                        tenant, Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
         overlaid = merged;
     }
 
     /** The entry of the runtime file that applies: the tenant's, or else {@code *}. Read-only. */
     public Optional<Section> runtimeEntry(TenantId tenant) {
         Map<String, Section> entries = tenants.sections();
-        return Optional.ofNullable(entries.getOrDefault(tenant.value(), entries.get(EVERY_OTHER)));
+        return Optional.ofNullable(
+                entries.getOrDefault(tenant.value(), entries.get(TenantLimits.WILDCARD)));
     }
 
     /** The limits of tenants that nothing is said about. */

@@ -16,12 +16,15 @@ import io.tempo.core.testing.Eventually;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 class OverridesTest {
 
@@ -173,18 +176,109 @@ class OverridesTest {
         }
     }
 
+    /** The limits of tenant A, whose entry comes before that of "*". */
+    private Limits ofEntry(String worker, String defaults, String wildcard, String entry)
+            throws IOException {
+        try (Overrides overrides =
+                start(
+                        "overrides: {a: %s, '*': %s}".formatted(entry, wildcard),
+                        "  defaults: " + defaults,
+                        "backend_worker: {compaction: {block_retention: %s}}".formatted(worker))) {
+            return overrides.forTenant(A);
+        }
+    }
+
+    /** Expands "errors=30d" to a rule. */
+    private static String compaction(String keys) {
+        String rule = "trace_retention: [{query: '{ name = \"$1\" }', retention: $2}]";
+        return "{compaction: {%s}}"
+                .formatted(keys == null ? "" : keys.replaceAll("(\\w+)=(\\w+)", rule));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    # worker | defaults | "*" | entry | expected
+                    720h | | block_retention: 90d | | block_retention: 90d
+                    720h | | block_retention: 3d | |
+                    0s | | block_retention: 90d | |
+                    720h | block_retention: 60d | block_retention: 45d | | block_retention: 60d
+                    720h | block_retention: 3d | block_retention: 0s | |
+                    0s | block_retention: 60d | block_retention: 0s | |
+                    720h | | block_retention: 90d | block_retention: 3d | block_retention: 3d
+                    720h | | block_retention: 90d | block_retention: 0s |
+                    720h | | block_retention: 3d, errors=90d | | block_retention: 90d
+                    720h | | health=1d | |
+                    720h | | errors=0s | | block_retention: 36500d
+                    720h | | errors=90d | errors=90d | errors=90d
+                    720h | errors=90d | | | errors=90d
+                    720h | errors=90d | | trace_retention: [] |
+                    720h | health=1d | block_retention: 60d | | block_retention: 60d, health=1d
+                    720h | health=1d | trace_retention: [] | | health=30d
+                    720h | health=1d | trace_retention: [] | block_retention: 3d | block_retention: 3d, health=3d
+                    720h | errors=0s | health=1d | | errors=0s
+                    720h | | max_bytes: 1GiB | |
+                    720h | max_bytes: 2GiB | max_bytes: 1GiB | | max_bytes: 2GiB
+                    720h | max_bytes: 2GiB | max_bytes: 3GiB | | max_bytes: 3GiB
+                    720h | max_bytes: 2GiB | max_bytes: 0 | |
+                    720h | | compaction_disabled: true | | compaction_disabled: true
+                    720h | | compaction_disabled: true | compaction_disabled: false |
+                    720h | compaction_disabled: true | compaction_disabled: false | | compaction_disabled: true
+                    720h | | compaction_window: 2h | |
+                    """)
+    void anEntryInheritsFromTheWildcardOnlyWhatKeepsDataLonger(
+            String worker, String defaults, String wildcard, String entry, String expected)
+            throws IOException {
+        Limits limits =
+                ofEntry(worker, compaction(defaults), compaction(wildcard), compaction(entry));
+
+        assertThat(limits.compaction())
+                .isEqualTo(ofEntry(worker, "{}", "{}", compaction(expected)).compaction());
+    }
+
+    @Test
+    void anEntryInheritsCostAttributionButNothingThatDiscardsOrForwards() throws IOException {
+        String others =
+                "ingestion: {max_attribute_bytes: 9, max_traces_per_user: 9}, global:"
+                        + " {max_bytes_per_trace: 9}";
+        String defaults = "{cost_attribution: {max_cardinality: 5, dimensions: {team: t}}, %s}";
+        String wildcard = "{cost_attribution: {dimensions: {app: a}}, forwarders: [f], %s}";
+
+        Limits limits = ofEntry("0s", defaults.formatted(others), wildcard.formatted(others), "{}");
+
+        assertThat(limits.costAttribution())
+                .isEqualTo(new Limits.CostAttribution(5, Map.of("app", "a")));
+        assertThat(limits.forwarders()).isEmpty();
+        assertThat(limits.ingestion().maxAttributeBytes()).isZero();
+        assertThat(limits.ingestion().maxTracesPerUser()).isZero();
+        assertThat(limits.global().maxBytesPerTrace()).isZero();
+    }
+
+    @Test
+    void withoutAWildcardAnEntryInheritsTheCostAttributionOfTheDefaults() throws IOException {
+        try (Overrides overrides =
+                start(
+                        "overrides: {a: {}, b: {cost_attribution: {dimensions: {}}}}",
+                        "  defaults: {cost_attribution: {dimensions: {team: t}}}")) {
+            assertThat(overrides.forTenant(A).costAttribution().dimensions())
+                    .containsOnlyKeys("team");
+            assertThat(overrides.forTenant(B).costAttribution().dimensions()).isEmpty();
+        }
+    }
+
     @Test
     void aFileThatIsWrongAtStartIsRefused() {
-        assertThatThrownBy(
-                        () ->
-                                start(
-                                        """
-                                        overrides:
-                                          a:
-                                            ingestion: {rate: 1}
-                                            metrics_generator: {span_name_sanitization: drop}
-                                        other: 1
-                                        """))
+        assertThatThrownBy(() ->
+                        start(
+                                """
+                                overrides:
+                                  a:
+                                    ingestion: {rate: 1}
+                                    metrics_generator: {span_name_sanitization: drop}
+                                other: 1
+                                """))
                 .isInstanceOf(ConfigException.class)
                 .message()
                 .isEqualTo(
@@ -263,11 +357,10 @@ class OverridesTest {
             assertThat(limits.storage().parquetDedicatedColumns()).hasSize(1);
             assertThat(limits.forwarders()).containsExactly("f");
         }
-        assertThatThrownBy(
-                        () ->
-                                start(
-                                        "overrides: {a: {ingestion_rate_limit_bytes: x}}",
-                                        "  enable_legacy_overrides: true"))
+        assertThatThrownBy(() ->
+                        start(
+                                "overrides: {a: {ingestion_rate_limit_bytes: x}}",
+                                "  enable_legacy_overrides: true"))
                 .hasMessageContaining(":1:45: overrides.a.ingestion.rate_limit_bytes: expected");
     }
 
@@ -279,9 +372,7 @@ class OverridesTest {
                   a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
                   b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
-        assertThat(
-                        TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of()))
-                                .warnings())
+        assertThat(TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of())).warnings())
                 .map(Object::toString)
                 .containsExactly(
                         "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"
@@ -293,7 +384,8 @@ class OverridesTest {
     @Test
     void theFileIsLookedAtAgainByItself() throws IOException, InterruptedException {
         Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 1}}}");
-        String yaml = "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
+        String yaml =
+                "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
         try (Overrides overrides = startWith(yaml.formatted(file))) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");
             Eventually.value(

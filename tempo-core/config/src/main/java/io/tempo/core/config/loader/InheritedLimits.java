@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 /**
  * The keys that a tenant's entry takes from {@code overrides.defaults}. An entry that only sets a
  * rate limit must not change how long data is kept, and one that only sets a retention must not end
- * the tenant's ingest or its metrics.
+ * the tenant's ingest, its metrics or its cost attribution.
  *
  * <p>In Tempo 2 an entry inherits no key of {@code compaction}, and has the compactor's retention.
  * With a file of Tempo 2 the longer retention applies, so that no block is deleted which Tempo 2
@@ -28,6 +28,7 @@ final class InheritedLimits {
     private static final List<String> KEYS =
             List.of(
                     "compaction",
+                    "cost_attribution",
                     "metrics_generator",
                     "pins",
                     "ingestion.rate_limit_bytes",

@@ -30,17 +30,25 @@ import java.util.Set;
  *
  * @param byTenant limits by tenant id; {@code *} is for tenants that are not named
  * @param sections the same limits by key; not to be changed
+ * @param withDefaultRetention the entries that leave out {@code block_retention}, where either the
+ *     defaults or {@code *} leave it to the worker. They keep the blocks that its default spares,
+ *     even if they have inherited a longer retention
  * @param warnings what has no effect, or is likely a mistake
  * @param yaml the same as text, for the status page; "" if there are none
  */
 public record TenantLimits(
         Map<String, Limits> byTenant,
         Map<String, Section> sections,
+        Set<String> withDefaultRetention,
         List<ConfigProblem> warnings,
         String yaml) {
 
     /** No tenant has limits of its own. */
-    public static final TenantLimits NONE = new TenantLimits(Map.of(), Map.of(), List.of(), "");
+    public static final TenantLimits NONE =
+            new TenantLimits(Map.of(), Map.of(), Set.of(), List.of(), "");
+
+    /** The key of the entry for tenants that have none of their own. */
+    public static final String WILDCARD = "*";
 
     /**
      * Reads the file.
@@ -55,7 +63,7 @@ public record TenantLimits(
 
     /**
      * Reads the text of a file. An entry inherits the keys that {@code docs/configuration.md} lists
-     * from {@code overrides.defaults}; any other key that it leaves out is 0 or off.
+     * from {@code overrides.defaults} and {@code *}; any other key that it leaves out is 0 or off.
      *
      * @param source the file's name in messages
      * @param main the configuration that names the file
@@ -76,7 +84,8 @@ public record TenantLimits(
                     || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
                 throw invalid;
             }
-            var converted = ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
+            var converted =
+                    ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
             return of(converted.root(), main, converted.notes());
         }
     }
@@ -88,7 +97,6 @@ public record TenantLimits(
         List<ConfigProblem> warnings = new ArrayList<>();
         notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
         Map<String, Section> byTenant = new LinkedHashMap<>();
-        StringBuilder yaml = new StringBuilder();
         for (YamlNode.Entry entry : root.entries()) {
             if (!entry.key().equals("overrides")) {
                 problems.add(
@@ -101,7 +109,13 @@ public record TenantLimits(
             switch (ExpandedValues.yaml(entry.value())) {
                 case YamlNode.Mapping tenants -> {
                     Reader reader =
-                            new Reader(config, inherited, problems, warnings, byTenant, new HashSet<>(), yaml);
+                            new Reader(
+                                    config,
+                                    inherited,
+                                    problems,
+                                    warnings,
+                                    byTenant,
+                                    new HashSet<>());
                     tenants.entries().forEach(reader::tenant);
                 }
                 case YamlNode.Scalar s when s.isNull() -> {}
@@ -116,11 +130,41 @@ public record TenantLimits(
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        inherited.warnings().forEach(text -> warnings.add(new ConfigProblem(root.position(), "", text)));
+        inherited
+                .warnings()
+                .forEach(text -> warnings.add(new ConfigProblem(root.position(), "", text)));
+        Set<String> withDefaultRetention = inheritFromWildcard(byTenant, main);
         Map<String, Limits> limits = new HashMap<>();
-        byTenant.forEach((tenant, section) -> limits.put(tenant, Limits.of(section)));
+        StringBuilder yaml = new StringBuilder();
+        byTenant.forEach((tenant, section) -> {
+            limits.put(tenant, Limits.of(section));
+            Rendering.named(yaml, tenant, section);
+        });
         return new TenantLimits(
-                Map.copyOf(limits), Map.copyOf(byTenant), List.copyOf(warnings), yaml.toString());
+                Map.copyOf(limits),
+                Map.copyOf(byTenant),
+                withDefaultRetention,
+                List.copyOf(warnings),
+                yaml.toString());
+    }
+
+    /** Completes the entries, and returns those {@link #withDefaultRetention}. */
+    private static Set<String> inheritFromWildcard(
+            Map<String, Section> byTenant, LoadedConfig main) {
+        if (!byTenant.containsKey(WILDCARD)) {
+            return Set.of();
+        }
+        WildcardLimits wildcard = new WildcardLimits(byTenant.get(WILDCARD), main);
+        Set<String> withDefaultRetention = new HashSet<>();
+        byTenant.forEach((tenant, entry) -> {
+            if (!tenant.equals(WILDCARD)) {
+                if (wildcard.mayUseWorkerRetention(entry)) {
+                    withDefaultRetention.add(tenant);
+                }
+                wildcard.applyTo(entry);
+            }
+        });
+        return Set.copyOf(withDefaultRetention);
     }
 
     private record Reader(
@@ -129,8 +173,7 @@ public record TenantLimits(
             List<ConfigProblem> problems,
             List<ConfigProblem> warnings,
             Map<String, Section> byTenant,
-            Set<String> warned,
-            StringBuilder yaml) {
+            Set<String> warned) {
 
         void tenant(YamlNode.Entry entry) {
             String path = "overrides." + entry.key();
@@ -173,7 +216,9 @@ public record TenantLimits(
                 return;
             }
             warnings.addAll(decoder.warnings());
-            inherited.note(entry.key(), key -> decoder.positions().containsKey(path + ".compaction." + key));
+            inherited.note(
+                    entry.key(),
+                    key -> decoder.positions().containsKey(path + ".compaction." + key));
             Profile.limitBurst(limits.section("ingestion"));
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(
@@ -190,7 +235,6 @@ public record TenantLimits(
                     "read.max_condition_groups_per_tag_query",
                     (long) config.defaults().read().maxConditionGroupsPerTagQuery());
             byTenant.put(entry.key(), limits);
-            Rendering.named(yaml, entry.key(), limits);
         }
 
         /** Warns of each key once, at the first tenant that sets it. */
