@@ -269,6 +269,7 @@ class ChangedRulesTest {
         use(new TraceRetention("{ span.price > 50 } | max(duration) >= 0", Duration.ofHours(6)));
         pass(25);
         blockWithPrices();
+        pass(0); // records the tenant's own policy
         upgradeFrom011();
 
         pass(1);

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 class SchedulerStateJsonTest {
@@ -46,6 +47,7 @@ class SchedulerStateJsonTest {
                                 NOW.minusSeconds(1),
                                 NOW,
                                 Map.of("*", "a", "b", "c"),
+                                Set.of(TENANT),
                                 List.of(
                                         new RetentionState.Hold(
                                                 id(9),
@@ -53,7 +55,8 @@ class SchedulerStateJsonTest {
                                                 RetentionState.Cause.CLOCK,
                                                 "why",
                                                 NOW,
-                                                Duration.ofMillis(1500))),
+                                                Duration.ofMillis(1500),
+                                                "block_retention 1h0m0s")),
                                 true),
                         List.of(job),
                         List.of(

@@ -28,13 +28,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Delays deletion when a changed policy or clock expires much of a tenant's data at once, so that a
- * mistake can be corrected. Holds are measured in running time, which no wrong clock shortens.
+ * Delays deletion when a tenant's policy is shortened, or when another change or the clock expires
+ * much of its data at once, so that a mistake can be corrected. Holds are measured in running time,
+ * which no wrong clock shortens.
  *
  * <p>Any thread may call {@link #trustedTime}; the other methods are for the maintenance thread.
  */
@@ -83,26 +86,7 @@ public final class RetentionHolds {
      * Describes a tenant's retention settings. The text is stored, and compared to detect changes.
      */
     String describe(CompactionPolicy policy) {
-        if (policy.disabled()) {
-            return "compaction_disabled";
-        }
-        RetentionPolicy retention = policy.retention();
-        StringBuilder text = new StringBuilder("block_retention ");
-        text.append(GoDuration.format(retention.blocks()));
-        text.append(retention.key().isEmpty() ? " (default)" : "");
-        for (Limits.TraceRetention rule : retention.traces()) {
-            text.append(
-                    ", trace_retention %s for query #%08x"
-                            .formatted(
-                                    GoDuration.format(rule.retention()), rule.query().hashCode()));
-        }
-        if (retention.maxBytes() > 0) {
-            text.append(", max_bytes ").append(retention.maxBytes());
-        }
-        if (context.settings().maxBytes() > 0) {
-            text.append(", max_bytes of all tenants ").append(context.settings().maxBytes());
-        }
-        return text.toString();
+        return RecordedPolicy.describe(policy, context.settings().maxBytes());
     }
 
     /**
@@ -209,12 +193,20 @@ public final class RetentionHolds {
             List<BlockMeta> affected =
                     affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
             double bulk = first ? 0 : BULK_SHARE * context.sizes().of(tenant.live());
-            if (context.sizes().of(affected) > bulk || plan.isIncomplete(tenant.id())) {
+            // What a shortening expires at once depends on the clock, which may be behind.
+            boolean isShortened = isShortened(tenant.id(), policy);
+            if (isShortened
+                    || context.sizes().of(affected) > bulk
+                    || plan.isIncomplete(tenant.id())) {
                 Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
                 String detail =
                         change.orElseGet(() ->
                                 "the clock shows %s, and retention last ran at %s"
                                         .formatted(seconds(now), seconds(trusted)));
+                // No pass is recorded after a clock jump, so each one sees the same change again.
+                if (!clockIsSteady && isLatestHold(tenant.id(), detail)) {
+                    continue;
+                }
                 holds.add(
                         new Hold(
                                 UUID.randomUUID(),
@@ -222,22 +214,40 @@ public final class RetentionHolds {
                                 cause,
                                 detail,
                                 trusted,
-                                Duration.ZERO));
+                                Duration.ZERO,
+                                isShortened ? before.policy(tenant.id()) : null));
                 warn(tenant, affected, detail);
             }
         }
         RetentionState after = before.withHolds(holds);
+        Set<TenantId> ids =
+                tenants.stream().map(RetentionPlan.Tenant::id).collect(Collectors.toSet());
         // Do not record a pass after a clock jump: the next normal pass must still see the change.
         boolean recorded =
                 clockIsSteady
                         && (isDue
                                 || gap
                                 || !before.isUpgraded()
+                                || !ids.equals(before.tenants())
                                 || !policies.equals(before.policies()));
-        store(recorded ? after.withPass(now, policies) : after);
+        store(recorded ? after.withPass(now, policies, ids) : after);
         if (recorded) {
             recordedAt = context.clocks().nanos();
         }
+    }
+
+    /** Neither a new tenant's own policy nor the revert of a shortening counts as one. */
+    private boolean isShortened(TenantId tenant, String policy) {
+        String previous = state().policy(tenant);
+        return previous != null
+                && !state().isNew(tenant)
+                && state().holds(tenant).stream().noneMatch(h -> policy.equals(h.shortenedFrom()))
+                && RecordedPolicy.shortens(previous, policy);
+    }
+
+    private boolean isLatestHold(TenantId tenant, String detail) {
+        List<Hold> holds = state().holds(tenant);
+        return !holds.isEmpty() && holds.getLast().detail().equals(detail);
     }
 
     /**
@@ -404,6 +414,13 @@ public final class RetentionHolds {
                     "%,d".formatted(context.sizes().of(affected)),
                     detail,
                     GoDuration.format(context.settings().bulkDeleteDelay()));
+        } else if (!tenant.live().isEmpty()) {
+            LOG.info(
+                    "deletions of tenant {} are delayed for {} of running time"
+                            + " (backend_worker.compaction.bulk_delete_delay): {}",
+                    tenant.id(),
+                    GoDuration.format(context.settings().bulkDeleteDelay()),
+                    detail);
         }
     }
 
@@ -413,7 +430,10 @@ public final class RetentionHolds {
         return holds.isEmpty() ? null : holds.getLast().id();
     }
 
-    /** Ends a tenant's holds if they protect nothing, as after a mistake was corrected. */
+    /**
+     * Ends a tenant's holds if they protect nothing, as after a mistake was corrected. The hold of
+     * a shortening stays until that is reverted, since more data may expire while it lasts.
+     */
     void endIfUnused(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
         if (current(tenant.id()) != null
                 && !awaitsReview(tenant)
@@ -421,9 +441,15 @@ public final class RetentionHolds {
                 && affected(tenant, plan, Instant.EPOCH, context.clocks().now()).isEmpty()
                 && !plan.isIncomplete(tenant.id())) {
             List<Hold> others = new ArrayList<>(state().holds());
-            others.removeIf(hold -> hold.tenant().equals(tenant.id()));
+            others.removeIf(
+                    hold -> hold.tenant().equals(tenant.id()) && !isStillShortened(tenant, hold));
             store(state().withHolds(others));
         }
+    }
+
+    private boolean isStillShortened(RetentionPlan.Tenant tenant, Hold hold) {
+        return hold.shortenedFrom() != null
+                && RecordedPolicy.shortens(hold.shortenedFrom(), describe(tenant.policy()));
     }
 
     /**

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -18,6 +19,7 @@ import java.util.UUID;
  * @param lastPass wall-clock time of the last recorded pass; null before the first
  * @param policies {@linkplain RetentionHolds#describe descriptions} of the policies of that pass,
  *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
+ * @param tenants those of the store in that pass; null if it did not record them, as up to 0.13
  * @param holds oldest first
  * @param isUpgraded whether a pass has looked for the traces that releases up to 0.11 skipped or
  *     kept
@@ -26,11 +28,13 @@ public record RetentionState(
         Instant since,
         Instant lastPass,
         Map<String, String> policies,
+        Set<TenantId> tenants,
         List<Hold> holds,
         boolean isUpgraded) {
 
     public static final String OTHER_TENANTS = "";
-    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of(), false);
+    static final RetentionState NONE =
+            new RetentionState(null, null, Map.of(), null, List.of(), false);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -48,6 +52,8 @@ public record RetentionState(
      * @param detail describes the change for operators
      * @param trustedUntil only traces that had expired by then are dropped from blocks meanwhile
      * @param elapsed running time of schedulers since the hold began
+     * @param shortenedFrom the {@linkplain RetentionHolds#describe description} of the policy
+     *     before it was shortened; null for a hold with another cause
      */
     public record Hold(
             UUID id,
@@ -55,21 +61,40 @@ public record RetentionState(
             Cause cause,
             String detail,
             Instant trustedUntil,
-            Duration elapsed) {
+            Duration elapsed,
+            String shortenedFrom) {
+
+        /** A hold that no shortened policy has caused. */
+        public Hold(
+                UUID id,
+                TenantId tenant,
+                Cause cause,
+                String detail,
+                Instant trustedUntil,
+                Duration elapsed) {
+            this(id, tenant, cause, detail, trustedUntil, elapsed, null);
+        }
 
         public Hold after(Duration more) {
-            return new Hold(id, tenant, cause, detail, trustedUntil, elapsed.plus(more));
+            return new Hold(
+                    id, tenant, cause, detail, trustedUntil, elapsed.plus(more), shortenedFrom);
         }
     }
 
     public RetentionState {
         policies = Map.copyOf(policies);
+        tenants = tenants == null ? null : Set.copyOf(tenants);
         holds = List.copyOf(holds);
     }
 
     /** The tenant's policy in the last pass; null before the first pass. */
     public String policy(TenantId tenant) {
         return policies.getOrDefault(tenant.value(), policies.get(OTHER_TENANTS));
+    }
+
+    /** Whether a tenant is known to have appeared since the last pass. */
+    public boolean isNew(TenantId tenant) {
+        return tenants != null && !tenants.contains(tenant);
     }
 
     public List<Hold> holds(TenantId tenant) {
@@ -82,14 +107,15 @@ public record RetentionState(
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(time, lastPass, policies, holds, isUpgraded);
+        return new RetentionState(time, lastPass, policies, tenants, holds, isUpgraded);
     }
 
-    public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
-        return new RetentionState(since, time, newPolicies, holds, true);
+    public RetentionState withPass(
+            Instant time, Map<String, String> newPolicies, Set<TenantId> newTenants) {
+        return new RetentionState(since, time, newPolicies, newTenants, holds, true);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
-        return new RetentionState(since, lastPass, policies, newHolds, isUpgraded);
+        return new RetentionState(since, lastPass, policies, tenants, newHolds, isUpgraded);
     }
 }

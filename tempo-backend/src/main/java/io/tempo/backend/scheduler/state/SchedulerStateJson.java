@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -71,15 +72,22 @@ public final class SchedulerStateJson {
         }
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
+        if (retention.tenants() != null) {
+            ArrayNode tenants = node.putArray("tenants");
+            retention.tenants().stream().map(TenantId::value).sorted().forEach(tenants::add);
+        }
         ArrayNode holds = node.putArray("holds");
         for (RetentionState.Hold hold : retention.holds()) {
-            holds.addObject()
-                    .put("id", hold.id().toString())
+            ObjectNode stored = holds.addObject();
+            stored.put("id", hold.id().toString())
                     .put("tenant", hold.tenant().value())
                     .put("cause", hold.cause().label())
                     .put("detail", hold.detail())
                     .put("trustedUntil", hold.trustedUntil().toString())
                     .put("elapsed", hold.elapsed().toString());
+            if (hold.shortenedFrom() != null) {
+                stored.put("shortenedFrom", hold.shortenedFrom());
+            }
         }
     }
 
@@ -93,6 +101,9 @@ public final class SchedulerStateJson {
                 optionalTime(document, "retentionSince"),
                 optionalTime(node, "lastPass"),
                 policies,
+                node.has("tenants")
+                        ? Set.copyOf(list(node.path("tenants"), id -> new TenantId(id.asText())))
+                        : null,
                 list(node.path("holds"), SchedulerStateJson::hold),
                 node.path("checkedQueries").asBoolean());
     }
@@ -104,7 +115,8 @@ public final class SchedulerStateJson {
                 RetentionState.Cause.valueOf(text(node, "cause").toUpperCase(Locale.ROOT)),
                 text(node, "detail"),
                 Instant.parse(text(node, "trustedUntil")),
-                Duration.parse(text(node, "elapsed")));
+                Duration.parse(text(node, "elapsed")),
+                node.path("shortenedFrom").textValue());
     }
 
     private static Instant optionalTime(JsonNode node, String key) {

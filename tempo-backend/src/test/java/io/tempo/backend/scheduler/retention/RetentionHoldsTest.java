@@ -83,6 +83,13 @@ final class RetentionHoldsTest {
         return block;
     }
 
+    /** Adds the tenant's first block, and lets a pass see it. */
+    private BlockMeta addTenant(Duration ageOfBlock) throws IOException {
+        BlockMeta block = kit.block(ageOfBlock);
+        retention.run();
+        return block;
+    }
+
     private void addRecentBlocks(int count) throws IOException {
         for (int i = 0; i < count; i++) {
             kit.block();
@@ -95,13 +102,14 @@ final class RetentionHoldsTest {
     }
 
     private void loseState() throws IOException {
-        changeState(_ -> new RetentionState(Instant.EPOCH, null, Map.of(), List.of(), false));
+        changeState(_ -> new RetentionState(Instant.EPOCH, null, Map.of(), null, List.of(), false));
     }
 
-    /** Makes the state that of version 0.9 to 0.12. */
+    /** Makes the state that of version 0.9 to 0.13. */
     private void upgradeFrom(int minor) throws IOException {
         changeState(s ->
-                new RetentionState(s.since(), s.lastPass(), s.policies(), s.holds(), minor > 11));
+                new RetentionState(
+                        s.since(), s.lastPass(), s.policies(), null, s.holds(), minor > 11));
     }
 
     private void stopFor(Duration outage) throws IOException {
@@ -139,12 +147,90 @@ final class RetentionHoldsTest {
 
     @ParameterizedTest
     @CsvSource({"8, 1", "10, 0"})
-    void aChangeIsHeldIfItExpiresMoreThanATenth(int recentBlocks, int holds) throws IOException {
+    void anOutageIsHeldIfItExpiresMoreThanATenth(int recentBlocks, int holds) throws IOException {
         addRecentBlocks(recentBlocks);
+        kit.block(WEEK.minusHours(1));
+        stopFor(DAY);
 
-        makeAMistake();
+        retention.run();
 
         assertThat(holds()).hasSize(holds);
+    }
+
+    /** As with a clock that is behind, the block expires only some time after the change. */
+    @Test
+    void aShorteningThatExpiresNothingAtOnceIsHeldForTheFullTime() throws IOException {
+        BlockMeta block = addTenant(DAY.minusHours(2));
+        usePolicy(keepFor(DAY));
+        retention.restart();
+
+        for (int hour = 1; hour < 24; hour++) {
+            retention.runAfter(Duration.ofHours(1));
+        }
+        assertThat(kit.isLive(block)).isFalse();
+        assertThat(kit.hasData(block)).isTrue();
+
+        retention.runAfter(Duration.ofHours(1));
+        assertThat(kit.hasData(block)).isFalse();
+    }
+
+    @Test
+    void onlyAFullRevertEndsTheHoldOfAShortening() throws IOException {
+        addTenant(Duration.ZERO);
+        usePolicy(keepFor(DAY));
+
+        usePolicy(keepFor(THREE_DAYS));
+        assertThat(holds()).hasSize(1);
+
+        usePolicy(keepFor(WEEK));
+        assertThat(holds()).isEmpty();
+    }
+
+    @Test
+    void revertingTheSecondOfTwoShorteningsKeepsTheHoldOfTheFirst() throws IOException {
+        addTenant(Duration.ZERO);
+        usePolicy(keepFor(THREE_DAYS));
+        List<Hold> ofFirst = holds();
+        usePolicy(keepFor(DAY));
+
+        usePolicy(keepFor(THREE_DAYS));
+
+        assertThat(holds()).hasSize(1).isEqualTo(ofFirst);
+    }
+
+    @Test
+    void revertingAChangeThatWasPartlyLongerStartsNoNewHold() throws IOException {
+        addTenant(Duration.ZERO);
+        usePolicy(keepFor(WEEK.plus(DAY), RULE));
+        assertThat(holds()).hasSize(1);
+
+        usePolicy(keepFor(WEEK));
+
+        assertThat(holds()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 0", "true, 1"})
+    void aNewTenantsPolicyIsAShorteningOnlyIfTheStateDoesNotListTheTenants(
+            boolean isUpgrade, int holds) throws IOException {
+        kit.policies.put(TENANT, keepFor(DAY));
+        retention.restart();
+        if (isUpgrade) {
+            upgradeFrom(13);
+        }
+
+        addTenant(Duration.ZERO);
+
+        assertThat(holds()).hasSize(holds);
+    }
+
+    @Test
+    void aLongerRetentionIsNotHeld() throws IOException {
+        addTenant(Duration.ZERO);
+
+        usePolicy(keepFor(WEEK.plus(DAY)));
+
+        assertThat(holds()).isEmpty();
     }
 
     @Test
@@ -210,7 +296,7 @@ final class RetentionHoldsTest {
     @Test
     void aChangeIsHeldUntilTheListIsComplete() throws IOException {
         BlockMeta damaged = kit.damagedBlock();
-        usePolicy(keepFor(DAY));
+        usePolicy(keepFor(WEEK.plus(DAY)));
         assertThat(holds()).hasSize(1);
 
         kit.lose(damaged);
@@ -264,7 +350,7 @@ final class RetentionHoldsTest {
         kit.startJob(block);
         retention.runAfter(DAY);
 
-        usePolicy(keepFor(Duration.ofHours(12)));
+        usePolicy(keepFor(Duration.ofDays(2)));
 
         assertThat(holds()).isEmpty();
     }
@@ -361,15 +447,19 @@ final class RetentionHoldsTest {
     }
 
     @Test
-    void aChangeDuringAJumpOfTheClockIsHeldOnceExpiryResumes() throws IOException {
-        kit.block(THREE_DAYS);
+    void aShorteningDuringAJumpOfTheClockIsHeldAtOnceAndAgainWhenExpiryResumes()
+            throws IOException {
+        BlockMeta block = addTenant(THREE_DAYS);
         kit.setClockForward(Duration.ofMinutes(6));
         usePolicy(keepFor(DAY));
-        assertThat(holds()).isEmpty();
+        retention.runAfter(Duration.ofMinutes(1));
+        assertThat(holds()).extracting(Hold::cause).containsExactly(Cause.POLICY);
 
         retention.runAfter(UNTIL_DUE);
+        retention.runAfter(DAY.minusMinutes(1));
 
-        assertThat(holds()).extracting(Hold::cause).containsExactly(Cause.POLICY);
+        assertThat(kit.isLive(block)).isFalse();
+        assertThat(kit.hasData(block)).isTrue();
     }
 
     @ParameterizedTest
@@ -423,7 +513,7 @@ final class RetentionHoldsTest {
         retention.run();
         assertThat(holds()).as("although nothing has expired yet").hasSize(1);
 
-        usePolicy(keepFor(WEEK, RULE));
+        usePolicy(keepFor(WEEK));
         assertThat(holds()).isEmpty();
     }
 
