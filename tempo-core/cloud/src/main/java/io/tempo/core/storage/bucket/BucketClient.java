@@ -13,6 +13,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Sends requests to a bucket: adds the prefix to keys, retries transient failures with jittered
@@ -127,6 +128,42 @@ final class BucketClient implements AutoCloseable {
 
     void put(String key, Payload content) throws IOException {
         write("write", key, (to, name) -> to.put(name, content));
+    }
+
+    /** As {@link #put}, and {@linkplain #checkSize checks the size} if the write was retried. */
+    void putChecked(String key, Payload content) throws IOException {
+        AtomicInteger attempts = new AtomicInteger();
+        write(
+                "write",
+                key,
+                (to, name) -> {
+                    attempts.incrementAndGet();
+                    to.put(name, content);
+                });
+        if (attempts.get() > 1) {
+            checkSize(key, content.length());
+        }
+    }
+
+    /**
+     * Fails unless an object has the size that was uploaded. Some servers acknowledge a retried or
+     * multipart upload of which they have stored only a part.
+     */
+    void checkSize(String key, long uploaded) throws IOException {
+        String found;
+        try {
+            long stored = head(key).size();
+            if (stored == uploaded) {
+                return;
+            }
+            found = "the object has %,d".formatted(stored);
+        } catch (NoSuchObjectException e) {
+            found = "the object does not exist";
+        }
+        failures.increment();
+        throw new IOException(
+                "%s: the server acknowledged %,d bytes, but %s"
+                        .formatted(cannot("write", key), uploaded, found));
     }
 
     Bucket.Head head(String key) throws IOException {

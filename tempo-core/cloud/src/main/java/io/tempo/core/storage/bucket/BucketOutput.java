@@ -74,11 +74,10 @@ final class BucketOutput extends ObjectOutput {
         int partLength = length;
         int number = nextPart++;
         sending =
-                new FutureTask<>(
-                        () -> {
-                            upload.part(number, Payload.of(part, partLength), last);
-                            return part;
-                        });
+                new FutureTask<>(() -> {
+                    upload.part(number, Payload.of(part, partLength), last);
+                    return part;
+                });
         sender = Thread.ofVirtual().name("part-upload").start(sending);
         buffer = spare == null ? new byte[part.length] : spare;
         length = 0;
@@ -110,7 +109,7 @@ final class BucketOutput extends ObjectOutput {
         checkOpen();
         if (nextPart == 1) {
             over = true;
-            client.put(key, Payload.of(buffer, length));
+            client.putChecked(key, Payload.of(buffer, length));
         } else {
             sendPart(true);
             awaitSent();

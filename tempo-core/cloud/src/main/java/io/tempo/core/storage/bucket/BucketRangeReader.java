@@ -36,7 +36,9 @@ final class BucketRangeReader implements RangeReader {
         BucketClient.Request<byte[]> range = (bucket, name) -> bucket.get(name, offset, length);
         byte[] bytes = client.read("read", key, range);
         if (bytes.length < length) {
-            throw new EOFException(Ranges.beyond(key, offset, length, offset + bytes.length));
+            // An empty response only shows that the object ends somewhere before the offset.
+            long stored = bytes.length > 0 ? offset + bytes.length : client.head(key).size();
+            throw new EOFException(Ranges.beyond(key, offset, length, stored));
         }
         if (bytes.length > length) {
             throw new IOException(

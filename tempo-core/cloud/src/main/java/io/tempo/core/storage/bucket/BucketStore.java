@@ -101,7 +101,7 @@ public abstract class BucketStore implements ObjectStore {
             long size = channel.size();
             long partSize = settings.parts().forObject(size);
             if (size <= partSize) {
-                client.put(key, FilePart.payload(channel, 0, size));
+                client.putChecked(key, FilePart.payload(channel, 0, size));
                 return;
             }
             int parts = (int) Math.ceilDiv(size, partSize);

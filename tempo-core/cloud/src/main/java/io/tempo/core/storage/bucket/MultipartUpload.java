@@ -7,6 +7,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One object that is written in parts, each of which is retried on its own. Closing before {@link
@@ -20,6 +21,7 @@ final class MultipartUpload implements AutoCloseable {
     private final String key;
     private final String mark = UUID.randomUUID().toString();
     private final Bucket.Upload upload;
+    private final AtomicLong uploadedBytes = new AtomicLong();
     private boolean completed;
 
     MultipartUpload(BucketClient client, String key) throws IOException {
@@ -40,9 +42,10 @@ final class MultipartUpload implements AutoCloseable {
      */
     void part(int number, Payload content, boolean last) throws IOException {
         client.write("write", key, (_, _) -> upload.part(number, content, last));
+        uploadedBytes.addAndGet(content.length());
     }
 
-    /** Makes the object visible; call when all parts are there. */
+    /** Makes the object visible, and checks its size; call when all parts are there. */
     void complete() throws IOException {
         try {
             client.write("write", key, (_, _) -> upload.complete());
@@ -53,6 +56,7 @@ final class MultipartUpload implements AutoCloseable {
             }
         }
         completed = true;
+        client.checkSize(key, uploadedBytes.get());
     }
 
     @Override

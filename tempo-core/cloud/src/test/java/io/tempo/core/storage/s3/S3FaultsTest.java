@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -99,11 +100,10 @@ class S3FaultsTest {
         for (String key : keys) {
             store.put(key, new byte[1]);
         }
-        faults.refuse(
-                request ->
-                        request.method().equals("POST") || request.path().endsWith("locked")
-                                ? Optional.of(S3Faults.Refusal.error("403 Forbidden", "AccessDenied", "no"))
-                                : Optional.empty());
+        faults.refuse(request ->
+                request.method().equals("POST") || request.path().endsWith("locked")
+                        ? Optional.of(S3Faults.Refusal.error("403 Forbidden", "AccessDenied", "no"))
+                        : Optional.empty());
 
         assertThat(store.deleteAll(keys, 4)).containsOnlyKeys("t/locked");
 
@@ -113,11 +113,10 @@ class S3FaultsTest {
     /** Each request meets this fate when it is made for the first time. */
     private void firstTime(Fate fate) {
         ConcurrentHashMap<String, Boolean> seen = new ConcurrentHashMap<>();
-        faults.when(
-                r ->
-                        seen.putIfAbsent(r + r.header("Range").orElse(""), true) == null
-                                ? fate
-                                : Fate.PASSES);
+        faults.when(r ->
+                seen.putIfAbsent(r + r.header("Range").orElse(""), true) == null
+                        ? fate
+                        : Fate.PASSES);
     }
 
     @ParameterizedTest
@@ -159,6 +158,60 @@ class S3FaultsTest {
         assertThat(keysInBucket()).containsExactly("t/output", "t/renamed");
         // One whose beginning was done twice, because its answer was lost, has no parts.
         assertThat(uploads()).allMatch(upload -> parts(upload) == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void anAcknowledgedUploadFailsIfTheStoredSizeDiffers(boolean inParts, boolean fromFile)
+            throws IOException {
+        byte[] content = random(inParts ? TestBucket.PART + 1 : 1000);
+        Path file = Files.write(directory.resolve("data"), content);
+        store.put("t/data", new byte[0]);
+        if (inParts) {
+            String completed = "<CompleteMultipartUploadResult></CompleteMultipartUploadResult>";
+            faults.refuse(r ->
+                    r.method().equals("POST") && r.path().contains("uploadId=")
+                            ? Optional.of(new S3Faults.Refusal("200 OK", "", completed))
+                            : Optional.empty());
+        } else {
+            AtomicInteger writes = new AtomicInteger();
+            faults.when(r ->
+                    !r.method().equals("PUT")
+                            ? Fate.PASSES
+                            : writes.getAndIncrement() == 0 ? Fate.IS_LOST : Fate.IS_SWALLOWED);
+        }
+
+        assertThatThrownBy(
+                        () -> {
+                            if (fromFile) {
+                                store.put("t/data", file);
+                                return;
+                            }
+                            try (ObjectOutput output = store.create("t/data")) {
+                                output.write(content);
+                                output.commit();
+                            }
+                        })
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(
+                        "acknowledged %,d bytes, but the object has 0".formatted(content.length));
+    }
+
+    @Test
+    void anUploadWithOneRequestIsNotChecked() throws IOException {
+        store.put("t/data", Files.write(directory.resolve("data"), random(1000)));
+
+        assertThat(faults.count("HEAD /" + bucket + "/t/data")).isZero();
+    }
+
+    @Test
+    void aReadBeyondATruncatedObjectNamesItsRealSize() throws IOException {
+        store.put("t/data", new byte[7]);
+        // Some servers answer such a range with an empty body instead of status 416.
+        faults.when(r -> r.method().equals("GET") ? Fate.IS_SWALLOWED : Fate.PASSES);
+
+        assertThatThrownBy(() -> store.open("t/data", 5000).read(4000, 8))
+                .hasMessageContaining("it has 7 bytes");
     }
 
     @Test
@@ -208,11 +261,10 @@ class S3FaultsTest {
     void anUploadWhoseEndFailsLeavesTheOldObjectAndNoParts() throws IOException {
         store.put("t/x", new byte[10]);
         Path file = Files.write(directory.resolve("large"), random(TestBucket.PART + 1000));
-        faults.when(
-                r ->
-                        r.method().equals("POST") && r.path().contains("uploadId")
-                                ? Fate.SLOW_DOWN
-                                : Fate.PASSES);
+        faults.when(r ->
+                r.method().equals("POST") && r.path().contains("uploadId")
+                        ? Fate.SLOW_DOWN
+                        : Fate.PASSES);
         assertThatThrownBy(() -> store.put("t/x", file)).hasMessageContaining("cannot write");
         assertThat(store.stat("t/x").size()).isEqualTo(10);
         assertThat(uploads()).isEmpty();
@@ -240,13 +292,12 @@ class S3FaultsTest {
     void anUploadEndedByOthersIsNotTakenForWritten() throws IOException {
         store.put("t/x", new byte[10]);
         Path file = Files.write(directory.resolve("large"), random(TestBucket.PART + 1000));
-        faults.when(
-                r -> {
-                    if (r.method().equals("POST") && r.path().contains("uploadId")) {
-                        abortAll();
-                    }
-                    return Fate.PASSES;
-                });
+        faults.when(r -> {
+            if (r.method().equals("POST") && r.path().contains("uploadId")) {
+                abortAll();
+            }
+            return Fate.PASSES;
+        });
         assertThatThrownBy(() -> store.put("t/x", file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("t/x was aborted by another client");
@@ -258,12 +309,10 @@ class S3FaultsTest {
         byte[] content = random(1000);
         store.put("t/x", content);
         AtomicInteger reads = new AtomicInteger();
-        faults.when(
-                r ->
-                        r.toString().equals("GET /" + bucket + "/t/x")
-                                        && reads.incrementAndGet() < 3
-                                ? Fate.ANSWER_IS_HELD
-                                : Fate.PASSES);
+        faults.when(r ->
+                r.toString().equals("GET /" + bucket + "/t/x") && reads.incrementAndGet() < 3
+                        ? Fate.ANSWER_IS_HELD
+                        : Fate.PASSES);
         // Nothing but the hedge can end this: the server may be silent for as long as it likes.
         try (S3ObjectStore hedging =
                 TestBucket.open(
@@ -301,26 +350,24 @@ class S3FaultsTest {
         CountDownLatch asked = new CountDownLatch(1);
         try (S3ObjectStore patient =
                 TestBucket.open(faults.port(), bucket, LONG_SILENCE, metrics)) {
-            faults.when(
-                    r -> {
-                        asked.countDown();
-                        return Fate.ANSWER_IS_HELD;
-                    });
+            faults.when(r -> {
+                asked.countDown();
+                return Fate.ANSWER_IS_HELD;
+            });
             CompletableFuture<Throwable> failure = new CompletableFuture<>();
             Thread reader =
                     Thread.ofVirtual()
-                            .start(
-                                    () -> {
-                                        try {
-                                            patient.get("t/x");
-                                            failure.complete(null);
-                                        } catch (Throwable e) {
-                                            failure.complete(
-                                                    Thread.currentThread().isInterrupted()
-                                                            ? e
-                                                            : new AssertionError("flag", e));
-                                        }
-                                    });
+                            .start(() -> {
+                                try {
+                                    patient.get("t/x");
+                                    failure.complete(null);
+                                } catch (Throwable e) {
+                                    failure.complete(
+                                            Thread.currentThread().isInterrupted()
+                                                    ? e
+                                                    : new AssertionError("flag", e));
+                                }
+                            });
             asked.await();
             reader.interrupt();
             assertThat(failure.get()).isInstanceOf(InterruptedIOException.class);
