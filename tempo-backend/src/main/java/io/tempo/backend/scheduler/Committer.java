@@ -59,12 +59,8 @@ final class Committer {
             return false;
         }
         try {
-            if (isOutputMissing(commit)) {
-                stateStore.change(state -> state.without(commit));
-                LOG.warn(
-                        "abandoning job {}: its new block {} is missing from object storage",
-                        job,
-                        commit.job().output());
+            if (commit.block() != null && !context.store().hasAllData(commit.block())) {
+                abandon(commit);
                 return false;
             }
             replaceInputs(commit);
@@ -75,11 +71,24 @@ final class Committer {
         }
     }
 
-    /** A restored copy of the store can have the commit without the block. */
-    private boolean isOutputMissing(Commit commit) throws IOException {
+    /**
+     * Gives up a commit whose block is incomplete. A bucket can acknowledge an upload that it has
+     * not stored, and a restored copy of the store can have the commit without the block.
+     */
+    private void abandon(Commit commit) throws IOException {
         RunningJob job = commit.job();
-        return commit.block() != null
-                && !context.store().has(job.tenant(), job.output(), BlockStore.DATA);
+        // If an earlier attempt has published the block, retention withdraws it.
+        if (!context.store().hasMeta(job.tenant(), job.output())) {
+            stateStore.check();
+            context.store().delete(job.tenant(), job.output());
+        }
+        stateStore.change(state -> state.without(commit));
+        LOG.warn(
+                "abandoning job {}: the data file of its new block {} is missing from object"
+                        + " storage, or does not have {} bytes",
+                job.id(),
+                job.output(),
+                commit.block().size());
     }
 
     private synchronized boolean take(UUID job) {

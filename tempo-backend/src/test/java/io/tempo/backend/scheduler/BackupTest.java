@@ -123,7 +123,7 @@ class BackupTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void inputsOutlastASuccessorThatLacksItsData(boolean truncated) throws IOException {
+    void inputsReplaceASuccessorThatLacksItsData(boolean truncated) throws IOException {
         server.workAll();
         UUID merged = source.live().getFirst().blockId();
         String data = BlockStore.key(TENANT, merged, BlockStore.DATA);
@@ -132,11 +132,10 @@ class BackupTest {
         } else {
             source.objects.delete(data);
         }
+
         runForHours(source, server);
 
-        server.store.delete(TENANT, merged);
-        runForHours(source, server);
-
+        assertThat(server.store.files(TENANT, merged)).isEmpty();
         assertThat(source.spans()).containsExactly(1L, 2L, 11L, 21L);
     }
 
@@ -250,8 +249,10 @@ class BackupTest {
         assertThat(on.list.known(TENANT).missing()).isEmpty();
     }
 
-    @Test
-    void theInputOfARedactedBlockIsRedactedBeforeItIsLiveAgain() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theInputOfARedactedBlockIsRedactedBeforeItIsLiveAgain(boolean truncated)
+            throws IOException {
         server.workAll();
         Redactions redactions = server.scheduler.redactions();
         redactions.submit(
@@ -267,7 +268,12 @@ class BackupTest {
             server.turn();
             server.workAll();
         }
-        source.takeAway(source.live().getFirst().blockId());
+        UUID redacted = source.live().getFirst().blockId();
+        if (truncated) {
+            source.objects.put(BlockStore.key(TENANT, redacted, BlockStore.DATA), new byte[0]);
+        } else {
+            source.takeAway(redacted);
+        }
 
         for (int round = 0; round < 12; round++) {
             server.poller.poll();

@@ -20,6 +20,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -45,7 +46,7 @@ final class CommitterTest {
         output =
                 kit.meta(TENANT, "vParquet5", input.endTime(), 1)
                         .withReplaces(List.of(input.blockId()));
-        kit.put(output, BlockStore.DATA, "PAR1");
+        kit.put(output, BlockStore.DATA, "x".repeat(SchedulerKit.DATA_BYTES));
     }
 
     /** Begins a commit; {@code block} is null if the job has dropped all spans. */
@@ -90,6 +91,28 @@ final class CommitterTest {
 
         assertThat(kit.store.list(TENANT).live()).containsExactly(input.blockId());
         assertThat(kit.stateStore.state().busy()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"COMPACTION", "RETENTION", "REDACTION"})
+    void theInputStaysIfTheOutputIsTruncated(JobKind kind) throws IOException {
+        kit.put(output, BlockStore.DATA, "PAR1");
+
+        assertThat(committer.finish(begin(kind, output))).isFalse();
+
+        assertThat(kit.store.list(TENANT).live()).containsExactly(input.blockId());
+        assertThat(kit.stateStore.state().busy()).isEmpty();
+        assertThat(kit.hasData(output)).isFalse();
+    }
+
+    @Test
+    void aCommitIsRetriedIfTheSizeOfItsOutputCannotBeRead() throws IOException {
+        Commit commit = begin(JobKind.COMPACTION, output);
+        kit.fail("stat", key(output, BlockStore.DATA));
+        assertThatIOException().isThrownBy(() -> committer.finish(commit));
+        kit.objects.heal();
+
+        assertThat(committer.finish(commit)).isTrue();
     }
 
     @Test

@@ -70,6 +70,23 @@ class DuplicateBlocksTest {
     }
 
     @Test
+    void aTrimmedBlockThatLosesItsDataIsTrimmedAgain() throws IOException {
+        BlockMeta original = ofIngester(earlier, 1, 2, 11);
+        ofGenerator(earlier, 2, 3, 11);
+        server.poller.poll();
+        server.turn();
+        server.work();
+        BlockMeta trimmed =
+                world.live().stream().filter(b -> !b.equals(original)).findAny().orElseThrow();
+        assertThat(trimmed.replaces()).hasSize(1);
+        world.objects.put(TENANT + "/" + trimmed.blockId() + "/data.parquet", new byte[0]);
+
+        settle();
+
+        assertThat(world.spans()).containsExactly(1L, 2L, 3L, 11L);
+    }
+
+    @Test
     void aSpanThatAnOriginalHasTwiceDoesNotStandInForAnother() throws IOException {
         ofIngester(earlier, 1, 1);
         ofGenerator(earlier, 1, 2);

@@ -71,6 +71,18 @@ class TraceRetentionTest {
     }
 
     @Test
+    void aRewriteThatLosesItsDataIsRepeatedFromItsInput() throws IOException {
+        assertThat(pass(Duration.ofHours(25))).isEqualTo(1);
+        BlockMeta rewritten = world.live().getFirst();
+        world.objects.delete(Simulation.TENANT + "/" + rewritten.blockId() + "/data.parquet");
+
+        pass(Duration.ofMinutes(5));
+        pass(Duration.ofMinutes(5));
+
+        assertThat(world.spans()).containsExactly(11L, 21L);
+    }
+
+    @Test
     void aPartInAnotherHourStaysWithItsTrace() throws IOException {
         world.block(world.clock.instant().plus(Duration.ofMinutes(59)), 12, 22);
         world.block(world.clock.instant().minus(Duration.ofMinutes(59)), 13, 23);

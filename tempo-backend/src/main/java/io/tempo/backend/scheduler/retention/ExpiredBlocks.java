@@ -16,6 +16,7 @@ import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.IncompleteBlocks;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.StrandedBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
@@ -207,15 +208,47 @@ public final class ExpiredBlocks {
 
     /**
      * Marks a tenant's {@linkplain StrandedBlocks stranded blocks} as expired. They are then
-     * restored like any expired block, which lets open redactions rewrite them first.
+     * restored like any expired block, which lets open redactions rewrite them first. This includes
+     * the inputs of {@linkplain IncompleteBlocks incomplete blocks}, which are withdrawn first.
      */
     void adoptStranded(TenantId tenant) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
         if (known.missing().isEmpty()) {
             return;
         }
-        StrandedBlocks stranded = new StrandedBlocks(TenantListing.of(store.objects(), tenant));
-        for (BlockMeta block : stranded.among(known.blocks(), store, tenant)) {
+        TenantListing listing = TenantListing.of(store.objects(), tenant);
+        FailedBlocks failed = new FailedBlocks();
+        for (UUID block : IncompleteBlocks.suspects(listing, known.blocks())) {
+            failed.attempt(block, () -> withdrawIfIncomplete(tenant, block));
+        }
+        adopt(
+                tenant,
+                new StrandedBlocks(listing).among(context.blocks().blocks(tenant), store, tenant));
+        failed.report();
+    }
+
+    private void withdrawIfIncomplete(TenantId tenant, UUID block) throws IOException {
+        synchronized (jobLock) {
+            if (stateStore.state().busy().contains(block)
+                    || !new IncompleteBlocks(store, tenant).canBeWithdrawn(block)) {
+                return;
+            }
+            stateStore.check();
+            LOG.warn(
+                    "withdrawing block {} of tenant {}: its data file is missing or has the wrong"
+                            + " size. The blocks that it replaced are restored",
+                    block,
+                    tenant);
+            // Not marked as compacted: that would keep its inputs from being restored, and its
+            // later deletion would unlink them.
+            store.delete(tenant, block);
+        }
+        // Only a listing removes the block and reports its inputs as missing in one step.
+        context.blocks().refresh(tenant, Set.of(block));
+    }
+
+    private void adopt(TenantId tenant, List<BlockMeta> stranded) throws IOException {
+        for (BlockMeta block : stranded) {
             UUID id = block.blockId();
             synchronized (jobLock) {
                 boolean isAdopted =

@@ -77,8 +77,7 @@ final class Successors {
                     store.has(tenant, block, BlockStore.META)
                             ? store.meta(tenant, block)
                             : store.compactedMeta(tenant, block);
-            String data = BlockStore.key(tenant, block, BlockStore.DATA);
-            return store.objects().stat(data).size() == meta.size();
+            return meta.size() > 0 && store.hasAllData(meta);
         } catch (NoSuchObjectException | DamagedBlockException incomplete) {
             return false;
         }

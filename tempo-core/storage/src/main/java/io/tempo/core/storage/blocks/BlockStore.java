@@ -72,6 +72,7 @@ public final class BlockStore implements AutoCloseable {
 
     /** Every finished block has it. */
     static final String FIRST_BLOOM = BLOOM_PREFIX + 0;
+
     public static final String NO_COMPACT_FLAG = "nocompact.flg";
 
     /** The index that lets queries skip or answer a block. Not of Tempo's format. */
@@ -166,7 +167,9 @@ public final class BlockStore implements AutoCloseable {
 
     // ---- what there is ----
 
-    /** The top-level folders with a valid tenant name, which may include those of other programs. */
+    /**
+     * The top-level folders with a valid tenant name, which may include those of other programs.
+     */
     public List<TenantId> tenants() throws IOException {
         return tenantsAmong(objects.listFolders(""));
     }
@@ -215,11 +218,10 @@ public final class BlockStore implements AutoCloseable {
         StrandedBlocks stranded = new StrandedBlocks(listing);
         Set<UUID> emptied = stranded.emptied(this, tenant);
         Set<UUID> folders = listing.unchangedSince(since);
-        folders.removeIf(
-                id ->
-                        (listing.has(id, META) ? !emptied.contains(id) : listing.hasForeignFiles(id))
-                                || listing.has(id, COMPACTED_META)
-                                || stranded.withoutMeta().contains(id));
+        folders.removeIf(id ->
+                (listing.has(id, META) ? !emptied.contains(id) : listing.hasForeignFiles(id))
+                        || listing.has(id, COMPACTED_META)
+                        || stranded.withoutMeta().contains(id));
         return folders;
     }
 
@@ -248,6 +250,7 @@ public final class BlockStore implements AutoCloseable {
                 .filter(object -> BlockFiles.isKey(object.key()))
                 .toList();
     }
+
     /** Null if the name of a folder is not a block's. */
     static UUID uuid(String folder) {
         if (folder.length() != 36) {
@@ -480,6 +483,22 @@ public final class BlockStore implements AutoCloseable {
         }
     }
 
+    /**
+     * Whether a block's data file exists and has the size that its meta states. If the meta has no
+     * size, which readers accept, any file that is not empty counts.
+     *
+     * @throws IOException if the store cannot tell
+     */
+    public boolean hasAllData(BlockMeta meta) throws IOException {
+        try {
+            long size =
+                    objects.stat(key(new TenantId(meta.tenantId()), meta.blockId(), DATA)).size();
+            return meta.size() > 0 ? size == meta.size() : size > 0;
+        } catch (NoSuchObjectException none) {
+            return false;
+        }
+    }
+
     /** A step between the copy of a block's files and that of its meta. */
     @FunctionalInterface
     public interface BeforePublishing {
@@ -521,7 +540,9 @@ public final class BlockStore implements AutoCloseable {
         objects.rename(key(tenant, block, META), key(tenant, block, COMPACTED_META));
     }
 
-    /** Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone. */
+    /**
+     * Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone.
+     */
     public void delete(TenantId tenant, UUID block) throws IOException {
         objects.delete(key(tenant, block, META_COPY));
         objects.delete(key(tenant, block, META));
@@ -558,7 +579,8 @@ public final class BlockStore implements AutoCloseable {
      */
     public void writeIndexesOfOwnFolders(Instant now) throws IOException {
         for (String folder : objects.listFolders("")) {
-            if (List.of("@index", "@peers", DeletedBlocks.FOLDER, PinStore.FOLDER).contains(folder)) {
+            if (List.of("@index", "@peers", DeletedBlocks.FOLDER, PinStore.FOLDER)
+                    .contains(folder)) {
                 TenantIndex empty = new TenantIndex(now, TenantBlocks.NONE);
                 write(folder + '/' + TENANT_INDEX_JSON, empty, TenantIndexCodec::writeJson);
             }

@@ -39,6 +39,7 @@ public final class TenantListing {
         /** Bit {@code i} is set if the folder has object {@code i} of {@link #NOTED}. */
         int objects;
 
+        long dataSize = -1;
         boolean hasForeignFiles;
         Instant metaModified;
         Instant compactedModified;
@@ -77,6 +78,8 @@ public final class TenantListing {
             folder.metaModified = object.modified();
         } else if (name.equals(BlockStore.COMPACTED_META)) {
             folder.compactedModified = object.modified();
+        } else if (name.equals(BlockStore.DATA)) {
+            folder.dataSize = object.size();
         }
         if (object.modified().isAfter(folder.lastModified)) {
             folder.lastModified = object.modified();
@@ -103,6 +106,12 @@ public final class TenantListing {
     boolean has(UUID block, String name) {
         Folder folder = folders.get(block);
         return folder != null && folder.has(name);
+    }
+
+    /** The bytes of a block's data file; -1 if it has none. */
+    long dataSize(UUID block) {
+        Folder folder = folders.get(block);
+        return folder == null ? -1 : folder.dataSize;
     }
 
     /** Whether a listed folder has anything but {@link BlockFiles}, at any depth. */
