@@ -116,13 +116,6 @@ final class ClockEvents {
         model.senders.clockHasJumped();
     }
 
-    void correctIfSchedulerIsBehind() {
-        if (model.deployment.processes("backend-scheduler").stream()
-                .anyMatch(scheduler -> scheduler.machine().clockError().isNegative())) {
-            correct();
-        }
-    }
-
     void correctIfDue() {
         if (!model.now().isBefore(correction)) {
             correct();

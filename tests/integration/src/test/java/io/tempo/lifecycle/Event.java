@@ -40,6 +40,8 @@ enum Event {
     CHANGE_QUERY_OF_RULE(2, model -> model.retention.changeQueryOfRule()),
     UPGRADE_WITH_CHANGED_RULE(0, model -> model.retention.upgradeWithChangedRule()),
     MISTYPE_POLICY(1, model -> model.retention.mistypePolicy()),
+    SHORTEN_POLICY(1, model -> model.retention.shortenPolicyBeforeAnythingExpires()),
+    LEAVE_RETENTION_TO_WILDCARD(1, model -> model.retention.leaveRetentionToWildcard()),
 
     REDACT_BY_ID(3, model -> model.hasEffect = model.redactions.redactById()),
     REDACT_USER(2, model -> model.redactions.redactUser()),
@@ -66,6 +68,7 @@ enum Event {
     FAIL_TO_DELETE_ONE_BLOCK(1, model -> model.store.failToDeleteOneBlock()),
     LOSE_A_META(1, model -> model.store.loseAMeta()),
     LOSE_A_MERGED_BLOCK(1, model -> model.store.loseAMergedBlock()),
+    TRUNCATE_A_MERGED_BLOCK(1, model -> model.store.truncateAMergedBlock()),
     STORE_FOREIGN_OBJECTS(2, model -> model.foreign.store()),
     UNMOUNT_STORE(4, model -> model.store.unmount(), FOLDER),
     TAKE_SNAPSHOT_OF_DISK(2, model -> model.faults.takeSnapshotOfDisk(), MONOLITHIC, FOLDER),

@@ -51,6 +51,7 @@ enum Mechanism {
     DELAYED_DELETION("Nothing of it is deleted for"),
     RESTORED_BLOCKS("retention keeps them again"),
     LOST_BLOCK_NOTICED("will be live again"),
+    WITHDRAWN_BLOCK("withdrawing block"),
     RECEIVER_OVERTAKEN("resuming at the oldest retained record"),
     LOG_FOLDER_RECREATED("was deleted, and has been created again"),
     STORE_MISSED("is not the store that this server has used"),

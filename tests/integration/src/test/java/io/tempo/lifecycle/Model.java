@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 
@@ -23,6 +24,9 @@ final class Model implements AutoCloseable {
 
     /** Background tasks run once for each tick. Longer ticks are cheaper, and less exact. */
     static final Duration LONG_TICK = Duration.ofHours(2);
+
+    /** Shorter than any tenant's, so a tenant that wrongly falls back to it loses spans. */
+    static final Duration WORKER_RETENTION = Duration.ofHours(2);
 
     private static final Duration LEASE_TAKEOVER = Duration.ofMinutes(3);
     private static final int MAX_TICKS_TO_FLUSH = 40;
@@ -67,6 +71,9 @@ final class Model implements AutoCloseable {
     /** The running event clears this if it finds nothing to act on. */
     boolean hasEffect;
 
+    /** The policy of the entry "*". An entry that would inherit its own from it leaves that out. */
+    Optional<Policy> wildcard = Optional.empty();
+
     private final Intervals intervals;
     private int shardSize;
     private boolean isInLongTick;
@@ -110,6 +117,7 @@ final class Model implements AutoCloseable {
             settings.remove("live_store.complete_block_timeout");
         }
         settings.putAll(topic.create());
+        settings.put("backend_worker.compaction.block_retention", WORKER_RETENTION.toHours() + "h");
         settings.put("distributor.exceptions_from_logs", true);
         settings.put("storage.trace.block.bloom_filter_shard_size_bytes", 1024);
         settings.put("storage.trace.block.version", pick(List.of("vParquet4", "vParquet5")));
@@ -160,13 +168,16 @@ final class Model implements AutoCloseable {
         for (String tenant : ReceiverTopic.THROTTLED) {
             entries.put(tenant, entry(oracle.policy(tenant), 1, ReceiverTopic.BURST_BYTES));
         }
+        wildcard.ifPresent(policy -> entries.put("*", Map.of("compaction", policy.overrides())));
         return entries;
     }
 
     private Map<String, Object> entry(Policy policy, int bytesPerSecond, int burstBytes) {
         return Map.of(
                 "compaction",
-                policy.overrides(),
+                wildcard.map(Policy::inherited).equals(Optional.of(policy))
+                        ? Map.of()
+                        : policy.overrides(),
                 "pins",
                 Map.of("max_pins", PinEvents.MAX_PINS),
                 "ingestion",

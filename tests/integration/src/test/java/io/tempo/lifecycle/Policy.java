@@ -83,6 +83,11 @@ record Policy(Duration blocks, List<Rule> rules) {
                 .reduce(blocks, (a, b) -> a.compareTo(b) > 0 ? a : b);
     }
 
+    /** The policy of an entry without {@code compaction}, if {@code "*"} has this one. */
+    Policy inherited() {
+        return new Policy(longest(), List.of());
+    }
+
     /** The tenant's entry in the overrides file. */
     Map<String, Object> overrides() {
         List<Map<String, String>> traces =

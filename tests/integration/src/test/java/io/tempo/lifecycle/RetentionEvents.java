@@ -87,6 +87,41 @@ final class RetentionEvents {
         changed.ifPresent(policy -> setPolicy(tenant, policy));
     }
 
+    /** The tenant's policy moves to {@code "*"}, and its own entry keeps only other limits. */
+    void leaveRetentionToWildcard() {
+        String tenant = Model.TENANTS.getFirst();
+        Policy ofWildcard = model.oracle.policy(tenant);
+        model.wildcard = Optional.of(ofWildcard);
+        setPolicy(tenant, ofWildcard.inherited());
+        // Longer than the worker's retention, which such an entry would otherwise get.
+        model.senders.send(model.senders.newRequests(tenant, 3));
+        model.pass(Model.WORKER_RETENTION.plus(Oracle.BULK_DELETE_DELAY).plusHours(8));
+        model.query(tenant, false).checkSome(1);
+    }
+
+    /**
+     * A retention is shortened so that nothing expires at once, which is also how a scheduler sees
+     * it whose clock is behind. The mistake is corrected after spans have begun to expire.
+     */
+    void shortenPolicyBeforeAnythingExpires() {
+        String tenant = Model.TENANTS.getFirst();
+        model.senders.send(model.senders.newRequests(tenant, 3));
+        model.pass(Duration.ofHours(2));
+        Instant oldest =
+                model.oracle.spans(tenant).stream()
+                        .filter(model.oracle::mustBeKept)
+                        .map(span -> span.latestArrival)
+                        .reduce(model.now(), Comparators::min);
+        Duration retention = Duration.between(oldest, model.now()).plusHours(2);
+        model.oracle.isMistaken = true;
+        // For some spans, the mistaken retention may be the longer one.
+        model.oracle.delayDeletionFrom(model.now().plus(Duration.ofHours(16)));
+        model.writeOverrides(Map.of(tenant, new Policy(retention, List.of())));
+        model.pass(Duration.ofHours(12));
+        model.hasEffect = !model.blocksWith(tenant, "expired.json").isEmpty();
+        correctMistake(tenant);
+    }
+
     private void setPolicy(String tenant, Policy policy) {
         Policy before = model.oracle.policy(tenant);
         model.simulation.note("the policy of " + tenant + " is " + policy);
@@ -129,8 +164,6 @@ final class RetentionEvents {
     /** An operator writes minutes for days, and corrects it within the deletion delay. */
     void mistypePolicy() {
         String tenant = Model.TENANTS.getFirst();
-        // By a clock that is behind, nothing may expire at once, and so no delay begins.
-        model.clocks.correctIfSchedulerIsBehind();
         model.pass(Duration.ofHours(2));
         model.oracle.isMistaken = true;
         model.writeOverrides(Map.of(tenant, new Policy(Duration.ofMinutes(3), List.of())));
@@ -146,11 +179,15 @@ final class RetentionEvents {
                 throw new AssertionError("not hidden by a short retention: " + span);
             }
         }
+        correctMistake(tenant);
+    }
+
+    private void correctMistake(String tenant) {
         model.writeOverrides(Map.of());
         model.runFor(Duration.ofMinutes(15));
         model.oracle.isMistaken = false;
         model.oracle.setPolicy(tenant, model.oracle.policy(tenant));
-        model.query(Model.TENANTS.getFirst(), false).checkSome(3);
+        model.query(tenant, false).checkSome(3);
     }
 
     /** The scheduler finds the state of version 0.11, in which a rule matched other traces. */

@@ -31,6 +31,7 @@ final class StoreEvents {
     private static final Pattern REPLACES = Pattern.compile("\"replaces\":\\[([^]]+)]");
 
     private final Model model;
+    private final List<String> truncated = new ArrayList<>();
     private Instant repaired = Instant.MIN;
 
     StoreEvents(Model model) {
@@ -123,13 +124,7 @@ final class StoreEvents {
      * merge. It may come back after its inputs have been restored.
      */
     void loseAMergedBlock() {
-        // The block that a redaction has written counts too.
-        Optional<String> merged =
-                model.blocksWith(TENANT, "meta.json").stream()
-                        .filter(_ -> model.redactions.areOpen())
-                        .filter(this::hasAllInputs)
-                        .findFirst()
-                        .or(this::awaitMerge);
+        Optional<String> merged = mergedBlock();
         model.coverage.addIf(
                 merged.isPresent() && model.redactions.areOpen(),
                 Mechanism.BLOCK_LOST_DURING_REDACTION);
@@ -159,6 +154,38 @@ final class StoreEvents {
             files.forEach(model.deployment.storage()::write);
         }
         recover();
+    }
+
+    /** The bucket has acknowledged the data of a merged block, but has none or only a part. */
+    void truncateAMergedBlock() {
+        Optional<String> merged = mergedBlock().filter(b -> model.exists(b + "data.parquet"));
+        model.hasEffect = merged.isPresent();
+        if (merged.isEmpty()) {
+            return;
+        }
+        String key = merged.get() + "data.parquet";
+        byte[] data = model.read(key);
+        truncated.add(key);
+        switch (model.random.nextInt(3)) {
+            case 0 -> model.deployment.storage().delete(key);
+            case 1 -> model.deployment.storage().write(key, new byte[0]);
+            default -> model.deployment.storage().write(key, Arrays.copyOf(data, data.length / 2));
+        }
+        recover();
+    }
+
+    /** Whether a warning is about a file that {@link #truncateAMergedBlock} has damaged. */
+    boolean namesTruncatedFile(String warning) {
+        return truncated.stream().anyMatch(warning::contains);
+    }
+
+    /** A live block that still has all its inputs. One that a redaction has written counts too. */
+    private Optional<String> mergedBlock() {
+        return model.blocksWith(TENANT, "meta.json").stream()
+                .filter(_ -> model.redactions.areOpen())
+                .filter(this::hasAllInputs)
+                .findFirst()
+                .or(this::awaitMerge);
     }
 
     /** An interrupted copy can also cut off the block lists of open redactions. */

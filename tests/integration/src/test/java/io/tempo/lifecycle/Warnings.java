@@ -80,12 +80,15 @@ record Warnings(List<String> texts) {
     Predicate<ModelSpan> explainAbsence(Model model) {
         for (String text : texts) {
             if (List.of(OF_DUPLICATES, OF_SAMPLE, OF_BLOCK, OF_RECENT_SPANS).stream()
-                    .noneMatch(kind -> kind.matcher(text).find())) {
+                            .noneMatch(kind -> kind.matcher(text).find())
+                    && !model.store.namesTruncatedFile(text)) {
                 throw new AssertionError("unknown warning: " + text);
             }
         }
         boolean ofRecentSpans = mention(OF_RECENT_SPANS);
-        if (!ofRecentSpans && !mention(OF_BLOCK)) {
+        if (!ofRecentSpans
+                && !mention(OF_BLOCK)
+                && texts.stream().noneMatch(model.store::namesTruncatedFile)) {
             return _ -> false;
         }
         Map<String, SortedSet<String>> holders = model.storage.holders();
