@@ -56,8 +56,7 @@ public final class Overrides implements AutoCloseable {
     private Section defaultSection;
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
-    private Overrides(
-            OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
+    private Overrides(OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
         this.config = config;
         this.parser = parser;
         this.reloader =
@@ -77,9 +76,7 @@ public final class Overrides implements AutoCloseable {
         OverridesConfig config = loaded.config().overrides();
         Overrides overrides =
                 new Overrides(
-                        config,
-                        text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded),
-                        metrics);
+                        config, text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded), metrics);
         if (overrides.hasFile()) {
             overrides.load();
             if (config.perTenantOverridePeriod().isPositive()) {
@@ -129,9 +126,11 @@ public final class Overrides implements AutoCloseable {
 
     private void merge() {
         Map<TenantId, Limits> merged = new HashMap<>();
-        userLimits.forEach((tenant, own) ->
-                merged.put(
-                        tenant, Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
+        userLimits.forEach(
+                (tenant, own) ->
+                        merged.put(
+                                tenant,
+                                Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
         overlaid = merged;
     }
 

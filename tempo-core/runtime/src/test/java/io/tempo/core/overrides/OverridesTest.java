@@ -270,15 +270,16 @@ class OverridesTest {
 
     @Test
     void aFileThatIsWrongAtStartIsRefused() {
-        assertThatThrownBy(() ->
-                        start(
-                                """
-                                overrides:
-                                  a:
-                                    ingestion: {rate: 1}
-                                    metrics_generator: {span_name_sanitization: drop}
-                                other: 1
-                                """))
+        assertThatThrownBy(
+                        () ->
+                                start(
+                                        """
+                                        overrides:
+                                          a:
+                                            ingestion: {rate: 1}
+                                            metrics_generator: {span_name_sanitization: drop}
+                                        other: 1
+                                        """))
                 .isInstanceOf(ConfigException.class)
                 .message()
                 .isEqualTo(
@@ -357,10 +358,11 @@ class OverridesTest {
             assertThat(limits.storage().parquetDedicatedColumns()).hasSize(1);
             assertThat(limits.forwarders()).containsExactly("f");
         }
-        assertThatThrownBy(() ->
-                        start(
-                                "overrides: {a: {ingestion_rate_limit_bytes: x}}",
-                                "  enable_legacy_overrides: true"))
+        assertThatThrownBy(
+                        () ->
+                                start(
+                                        "overrides: {a: {ingestion_rate_limit_bytes: x}}",
+                                        "  enable_legacy_overrides: true"))
                 .hasMessageContaining(":1:45: overrides.a.ingestion.rate_limit_bytes: expected");
     }
 
@@ -372,7 +374,9 @@ class OverridesTest {
                   a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
                   b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
-        assertThat(TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of())).warnings())
+        assertThat(
+                        TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of()))
+                                .warnings())
                 .map(Object::toString)
                 .containsExactly(
                         "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"
@@ -384,8 +388,7 @@ class OverridesTest {
     @Test
     void theFileIsLookedAtAgainByItself() throws IOException, InterruptedException {
         Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 1}}}");
-        String yaml =
-                "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
+        String yaml = "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
         try (Overrides overrides = startWith(yaml.formatted(file))) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");
             Eventually.value(

@@ -74,10 +74,11 @@ final class BucketOutput extends ObjectOutput {
         int partLength = length;
         int number = nextPart++;
         sending =
-                new FutureTask<>(() -> {
-                    upload.part(number, Payload.of(part, partLength), last);
-                    return part;
-                });
+                new FutureTask<>(
+                        () -> {
+                            upload.part(number, Payload.of(part, partLength), last);
+                            return part;
+                        });
         sender = Thread.ofVirtual().name("part-upload").start(sending);
         buffer = spare == null ? new byte[part.length] : spare;
         length = 0;

@@ -100,10 +100,11 @@ class S3FaultsTest {
         for (String key : keys) {
             store.put(key, new byte[1]);
         }
-        faults.refuse(request ->
-                request.method().equals("POST") || request.path().endsWith("locked")
-                        ? Optional.of(S3Faults.Refusal.error("403 Forbidden", "AccessDenied", "no"))
-                        : Optional.empty());
+        faults.refuse(
+                request ->
+                        request.method().equals("POST") || request.path().endsWith("locked")
+                                ? Optional.of(S3Faults.Refusal.error("403 Forbidden", "AccessDenied", "no"))
+                                : Optional.empty());
 
         assertThat(store.deleteAll(keys, 4)).containsOnlyKeys("t/locked");
 
@@ -113,10 +114,11 @@ class S3FaultsTest {
     /** Each request meets this fate when it is made for the first time. */
     private void firstTime(Fate fate) {
         ConcurrentHashMap<String, Boolean> seen = new ConcurrentHashMap<>();
-        faults.when(r ->
-                seen.putIfAbsent(r + r.header("Range").orElse(""), true) == null
-                        ? fate
-                        : Fate.PASSES);
+        faults.when(
+                r ->
+                        seen.putIfAbsent(r + r.header("Range").orElse(""), true) == null
+                                ? fate
+                                : Fate.PASSES);
     }
 
     @ParameterizedTest
@@ -261,10 +263,11 @@ class S3FaultsTest {
     void anUploadWhoseEndFailsLeavesTheOldObjectAndNoParts() throws IOException {
         store.put("t/x", new byte[10]);
         Path file = Files.write(directory.resolve("large"), random(TestBucket.PART + 1000));
-        faults.when(r ->
-                r.method().equals("POST") && r.path().contains("uploadId")
-                        ? Fate.SLOW_DOWN
-                        : Fate.PASSES);
+        faults.when(
+                r ->
+                        r.method().equals("POST") && r.path().contains("uploadId")
+                                ? Fate.SLOW_DOWN
+                                : Fate.PASSES);
         assertThatThrownBy(() -> store.put("t/x", file)).hasMessageContaining("cannot write");
         assertThat(store.stat("t/x").size()).isEqualTo(10);
         assertThat(uploads()).isEmpty();
@@ -292,12 +295,13 @@ class S3FaultsTest {
     void anUploadEndedByOthersIsNotTakenForWritten() throws IOException {
         store.put("t/x", new byte[10]);
         Path file = Files.write(directory.resolve("large"), random(TestBucket.PART + 1000));
-        faults.when(r -> {
-            if (r.method().equals("POST") && r.path().contains("uploadId")) {
-                abortAll();
-            }
-            return Fate.PASSES;
-        });
+        faults.when(
+                r -> {
+                    if (r.method().equals("POST") && r.path().contains("uploadId")) {
+                        abortAll();
+                    }
+                    return Fate.PASSES;
+                });
         assertThatThrownBy(() -> store.put("t/x", file))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("t/x was aborted by another client");
@@ -309,10 +313,12 @@ class S3FaultsTest {
         byte[] content = random(1000);
         store.put("t/x", content);
         AtomicInteger reads = new AtomicInteger();
-        faults.when(r ->
-                r.toString().equals("GET /" + bucket + "/t/x") && reads.incrementAndGet() < 3
-                        ? Fate.ANSWER_IS_HELD
-                        : Fate.PASSES);
+        faults.when(
+                r ->
+                        r.toString().equals("GET /" + bucket + "/t/x")
+                                        && reads.incrementAndGet() < 3
+                                ? Fate.ANSWER_IS_HELD
+                                : Fate.PASSES);
         // Nothing but the hedge can end this: the server may be silent for as long as it likes.
         try (S3ObjectStore hedging =
                 TestBucket.open(
@@ -350,24 +356,26 @@ class S3FaultsTest {
         CountDownLatch asked = new CountDownLatch(1);
         try (S3ObjectStore patient =
                 TestBucket.open(faults.port(), bucket, LONG_SILENCE, metrics)) {
-            faults.when(r -> {
-                asked.countDown();
-                return Fate.ANSWER_IS_HELD;
-            });
+            faults.when(
+                    r -> {
+                        asked.countDown();
+                        return Fate.ANSWER_IS_HELD;
+                    });
             CompletableFuture<Throwable> failure = new CompletableFuture<>();
             Thread reader =
                     Thread.ofVirtual()
-                            .start(() -> {
-                                try {
-                                    patient.get("t/x");
-                                    failure.complete(null);
-                                } catch (Throwable e) {
-                                    failure.complete(
-                                            Thread.currentThread().isInterrupted()
-                                                    ? e
-                                                    : new AssertionError("flag", e));
-                                }
-                            });
+                            .start(
+                                    () -> {
+                                        try {
+                                            patient.get("t/x");
+                                            failure.complete(null);
+                                        } catch (Throwable e) {
+                                            failure.complete(
+                                                    Thread.currentThread().isInterrupted()
+                                                            ? e
+                                                            : new AssertionError("flag", e));
+                                        }
+                                    });
             asked.await();
             reader.interrupt();
             assertThat(failure.get()).isInstanceOf(InterruptedIOException.class);

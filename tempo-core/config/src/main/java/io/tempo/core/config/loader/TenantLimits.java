@@ -84,8 +84,7 @@ public record TenantLimits(
                     || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
                 throw invalid;
             }
-            var converted =
-                    ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
+            var converted = ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
             return of(converted.root(), main, converted.notes());
         }
     }
@@ -216,9 +215,7 @@ public record TenantLimits(
                 return;
             }
             warnings.addAll(decoder.warnings());
-            inherited.note(
-                    entry.key(),
-                    key -> decoder.positions().containsKey(path + ".compaction." + key));
+            inherited.note(entry.key(), key -> decoder.positions().containsKey(path + ".compaction." + key));
             Profile.limitBurst(limits.section("ingestion"));
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(

@@ -72,7 +72,6 @@ public final class BlockStore implements AutoCloseable {
 
     /** Every finished block has it. */
     static final String FIRST_BLOOM = BLOOM_PREFIX + 0;
-
     public static final String NO_COMPACT_FLAG = "nocompact.flg";
 
     /** The index that lets queries skip or answer a block. Not of Tempo's format. */
@@ -167,9 +166,7 @@ public final class BlockStore implements AutoCloseable {
 
     // ---- what there is ----
 
-    /**
-     * The top-level folders with a valid tenant name, which may include those of other programs.
-     */
+    /** The top-level folders with a valid tenant name, which may include those of other programs. */
     public List<TenantId> tenants() throws IOException {
         return tenantsAmong(objects.listFolders(""));
     }
@@ -218,10 +215,11 @@ public final class BlockStore implements AutoCloseable {
         StrandedBlocks stranded = new StrandedBlocks(listing);
         Set<UUID> emptied = stranded.emptied(this, tenant);
         Set<UUID> folders = listing.unchangedSince(since);
-        folders.removeIf(id ->
-                (listing.has(id, META) ? !emptied.contains(id) : listing.hasForeignFiles(id))
-                        || listing.has(id, COMPACTED_META)
-                        || stranded.withoutMeta().contains(id));
+        folders.removeIf(
+                id ->
+                        (listing.has(id, META) ? !emptied.contains(id) : listing.hasForeignFiles(id))
+                                || listing.has(id, COMPACTED_META)
+                                || stranded.withoutMeta().contains(id));
         return folders;
     }
 
@@ -250,7 +248,6 @@ public final class BlockStore implements AutoCloseable {
                 .filter(object -> BlockFiles.isKey(object.key()))
                 .toList();
     }
-
     /** Null if the name of a folder is not a block's. */
     static UUID uuid(String folder) {
         if (folder.length() != 36) {
@@ -540,9 +537,7 @@ public final class BlockStore implements AutoCloseable {
         objects.rename(key(tenant, block, META), key(tenant, block, COMPACTED_META));
     }
 
-    /**
-     * Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone.
-     */
+    /** Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone. */
     public void delete(TenantId tenant, UUID block) throws IOException {
         objects.delete(key(tenant, block, META_COPY));
         objects.delete(key(tenant, block, META));
@@ -579,8 +574,7 @@ public final class BlockStore implements AutoCloseable {
      */
     public void writeIndexesOfOwnFolders(Instant now) throws IOException {
         for (String folder : objects.listFolders("")) {
-            if (List.of("@index", "@peers", DeletedBlocks.FOLDER, PinStore.FOLDER)
-                    .contains(folder)) {
+            if (List.of("@index", "@peers", DeletedBlocks.FOLDER, PinStore.FOLDER).contains(folder)) {
                 TenantIndex empty = new TenantIndex(now, TenantBlocks.NONE);
                 write(folder + '/' + TENANT_INDEX_JSON, empty, TenantIndexCodec::writeJson);
             }

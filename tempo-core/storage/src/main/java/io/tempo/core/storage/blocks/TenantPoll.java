@@ -72,8 +72,8 @@ final class TenantPoll {
     record Result(TenantBlocks blocks, List<String> damaged, long seenChanges) {}
 
     /**
-     * Tells which of this process's changes a tenant index includes, without comparing the clocks
-     * of two machines. Suppose that it has read the indexes A, B and C in this order. B was written
+     * Tells which of this process's changes a tenant index includes, without comparing the clocks of
+     * two machines. Suppose that it has read the indexes A, B and C in this order. B was written
      * after the last read of A, and the listing for C began after B was written. So C includes all
      * changes that were made before the last read of A.
      *
@@ -153,10 +153,7 @@ final class TenantPoll {
             metrics.indexError(tenant);
             // New tenants have no index yet, and there may be thousands of them.
             LOG.atLevel(indexError instanceof NoSuchObjectException ? Level.DEBUG : Level.WARN)
-                    .log(
-                            "no index of tenant {}, listed its blocks: {}",
-                            tenant,
-                            FileFailure.describe(indexError));
+                    .log("no index of tenant {}, listed its blocks: {}", tenant, FileFailure.describe(indexError));
         }
         tidyUp(tenant, new TenantIndex(began, found.blocks, found.damaged), found.seenChanges);
         return found;
@@ -300,13 +297,15 @@ final class TenantPoll {
             overlapping.add(both.second().blockId());
         }
         Predicate<UUID> exists = id -> ids.live().contains(id) || ids.compacted().containsKey(id);
-        live.replaceAll(meta ->
-                !meta.replaces().isEmpty()
-                                && meta.endTime().isBefore(time)
-                                && objects.wasPublishedBefore(meta.blockId(), time)
-                                && !overlapping.contains(meta.blockId())
-                        ? meta.withReplaces(meta.replaces().stream().filter(exists).toList())
-                        : meta);
+        live.replaceAll(
+                meta ->
+                        !meta.replaces().isEmpty()
+                                        && meta.endTime().isBefore(time)
+                                        && objects.wasPublishedBefore(meta.blockId(), time)
+                                        && !overlapping.contains(meta.blockId())
+                                ? meta.withReplaces(
+                                        meta.replaces().stream().filter(exists).toList())
+                                : meta);
     }
 
     /** Whether blocks are live no more, and nothing says that a live one has their content. */
@@ -325,14 +324,9 @@ final class TenantPoll {
             remember(tenant, found, changeCount);
         } catch (IOException e) {
             metrics.indexError(tenant);
-            LOG.warn(
-                    "the index of tenant {} could not be written: {}",
-                    tenant,
-                    FileFailure.describe(e));
+            LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));
         }
-        if (found.blocks().isEmpty()
-                && found.damaged().isEmpty()
-                && settings.deleteEmptyTenants()) {
+        if (found.blocks().isEmpty() && found.damaged().isEmpty() && settings.deleteEmptyTenants()) {
             try {
                 deleteLeftovers(tenant, found.createdAt());
             } catch (IOException e) {
@@ -346,11 +340,7 @@ final class TenantPoll {
         }
     }
 
-    private Found metas(
-            TenantId tenant,
-            BlockStore.BlockIds ids,
-            TenantBlocks known,
-            Map<UUID, BlockMeta> indexed)
+    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known, Map<UUID, BlockMeta> indexed)
             throws IOException {
         Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
@@ -390,8 +380,8 @@ final class TenantPoll {
 
     /**
      * An old block that turns up may be a deleted input that was put back from a backup. The known
-     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all
-     * blocks that could be that successor are read again.
+     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all blocks
+     * that could be that successor are read again.
      */
     private void rereadSuccessors(TenantId tenant, Set<UUID> justRead, Found found)
             throws IOException {
@@ -406,18 +396,13 @@ final class TenantPoll {
         }
         NavigableMap<Instant, List<BlockMeta>> byStart =
                 old.stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        BlockMeta::startTime, TreeMap::new, Collectors.toList()));
+                        .collect(Collectors.groupingBy(BlockMeta::startTime, TreeMap::new, Collectors.toList()));
         List<Integer> positions = new ArrayList<>();
         for (int i = 0; i < found.live.size(); i++) {
             BlockMeta meta = found.live.get(i);
             if (!justRead.contains(meta.blockId())
                     && !meta.startTime().isAfter(meta.endTime())
-                    && byStart
-                            .subMap(meta.startTime(), true, meta.endTime(), true)
-                            .values()
-                            .stream()
+                    && byStart.subMap(meta.startTime(), true, meta.endTime(), true).values().stream()
                             .flatMap(List::stream)
                             .anyMatch(input -> mayReplace(meta, input))) {
                 positions.add(i);
@@ -430,10 +415,7 @@ final class TenantPoll {
                     try {
                         found.live.set(i, store.meta(tenant, found.live.get(i).blockId()));
                     } catch (NoSuchObjectException | DamagedBlockException e) {
-                        LOG.debug(
-                                "keeping a known meta of tenant {}: {}",
-                                tenant,
-                                FileFailure.describe(e));
+                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, FileFailure.describe(e));
                     }
                 });
     }
@@ -513,22 +495,17 @@ final class TenantPoll {
         }
     }
 
-    /**
-     * Deletes the {@link BlockFiles} of a tenant, if all are old and nobody has written an index.
-     */
+    /** Deletes the {@link BlockFiles} of a tenant, if all are old and nobody has written an index. */
     private void deleteLeftovers(TenantId tenant, Instant now) throws IOException {
         Instant youngest = now.minus(settings.emptyTenantDeletionAge());
         List<String> indexKeys =
-                List.of(
-                        tenant + "/" + BlockStore.TENANT_INDEX_PROTOBUF,
-                        tenant + "/" + BlockStore.TENANT_INDEX_JSON);
+                List.of(tenant + "/" + BlockStore.TENANT_INDEX_PROTOBUF, tenant + "/" + BlockStore.TENANT_INDEX_JSON);
         Set<ObjectInfo> left = new HashSet<>();
         store.objects()
                 .forEach(
                         tenant.value() + '/',
                         object -> {
-                            if (BlockFiles.isKey(object.key())
-                                    || indexKeys.contains(object.key())) {
+                            if (BlockFiles.isKey(object.key()) || indexKeys.contains(object.key())) {
                                 left.add(object);
                             }
                         });
