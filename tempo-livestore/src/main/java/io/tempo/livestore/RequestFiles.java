@@ -7,6 +7,7 @@ import com.google.common.primitives.Longs;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.DurableFiles;
 import io.tempo.livestore.wal.WalWriter;
 
 import org.slf4j.Logger;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
@@ -168,6 +170,23 @@ final class RequestFiles {
         while (in.hasRemaining()) {
             long arrivalMillis = in.getLong();
             listener.stored(tenant, RequestPart.read(in), arrivalMillis);
+        }
+    }
+
+    /** Durably deletes a tenant's files, except those of blocks that are not stored yet. */
+    void deleteStored(TenantId tenant, Set<UUID> unstored) throws IOException {
+        boolean deleted = false;
+        for (Path path : Set.copyOf(files.keySet())) {
+            String[] name = path.getFileName().toString().split("\\+", 2);
+            if (name.length == 2
+                    && name[1].equals(tenant.value())
+                    && !unstored.contains(UUID.fromString(name[0]))) {
+                deleted |= Files.deleteIfExists(path);
+                files.remove(path);
+            }
+        }
+        if (deleted) {
+            DurableFiles.forceDirectory(folder);
         }
     }
 

@@ -69,6 +69,26 @@ class RepeatedRequestsTest {
     }
 
     @Test
+    void forgettingCoversOnlyTheTenantsEarlierRequestsAlsoInFront() throws Exception {
+        RecentRequests front = requests.inFront(new SimpleMeterRegistry().counter("front"));
+        SpanSink owner = (tenant, batch) -> requests.pushOnce(tenant, batch, this::store);
+        TenantId other = new TenantId("other");
+        front.pushOnce(TENANT, request(1), owner);
+        front.pushOnce(other, request(1), owner);
+        Runnable forgetting = requests.forgetting(TENANT);
+        nanos.incrementAndGet();
+        front.pushOnce(TENANT, request(2), owner);
+
+        forgetting.run();
+
+        front.pushOnce(other, request(1), owner);
+        front.pushOnce(TENANT, request(2), owner);
+        assertThat(stored).hasValue(3);
+        front.pushOnce(TENANT, request(1), owner);
+        assertThat(stored).hasValue(4);
+    }
+
+    @Test
     void aRequestOfWhichNothingWasStoredIsTriedAgain() throws Exception {
         SpanSink full =
                 (_, _) -> {

@@ -63,6 +63,11 @@ public final class PeerSpans implements RecentSpans {
     }
 
     @Override
+    public Requests requests(TenantId tenant) throws IOException {
+        return own().requests(tenant);
+    }
+
+    @Override
     public Copies copies(TenantId tenant) throws IOException {
         RecentSpans incarnation = own();
         Copies blocks = incarnation.copies(tenant);

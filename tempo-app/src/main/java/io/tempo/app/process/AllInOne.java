@@ -55,9 +55,7 @@ final class AllInOne implements Composition {
                 new RecentRequests(requestBytes, System::nanoTime, RecentRequests.counter("live_store", shell.metrics()));
         // Among peers, an instance stores other requests than it receives.
         RecentRequests received =
-                peers
-                        ? new RecentRequests(requestBytes, System::nanoTime, RecentRequests.counter("distributor", shell.metrics()))
-                        : stored;
+                peers ? stored.inFront(RecentRequests.counter("distributor", shell.metrics())) : stored;
         shell.memory().pool().count("recent_requests", () -> peers ? 2 * requestBytes : requestBytes);
         RecentParts recent =
                 peers

@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStore;
 
@@ -21,10 +22,21 @@ final class LiveSpans implements RecentSpans {
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
+    private final RecentRequests requests;
     private long flushedAt;
 
-    LiveSpans(LiveStore liveStore) {
+    LiveSpans(LiveStore liveStore, RecentRequests requests) {
         this.liveStore = liveStore;
+        this.requests = requests;
+    }
+
+    @Override
+    public Requests requests(TenantId tenant) {
+        Runnable forgetting = requests.forgetting(tenant);
+        return () -> {
+            liveStore.forgetStoredRequests(tenant);
+            forgetting.run();
+        };
     }
 
     @Override

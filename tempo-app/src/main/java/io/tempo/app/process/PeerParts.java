@@ -66,6 +66,7 @@ final class PeerParts implements RecentParts {
     private final Peer peer;
     private final PeerTasks tasks;
     private final SpanSink ownSpans;
+    private final RecentRequests stored;
 
     /** Adds the parts to the shell, before it listens. */
     PeerParts(
@@ -76,6 +77,7 @@ final class PeerParts implements RecentParts {
             RecentRequests stored)
             throws IOException {
         this.shell = shell;
+        this.stored = stored;
         Config config = shell.config();
         PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
         directory = shell.serving("peer-directory", PeerDirectory.open(settings.walPath()));
@@ -216,7 +218,7 @@ final class PeerParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new PeerSpans(peer, store, LiveSpans::new);
+        return new PeerSpans(peer, store, liveStore -> new LiveSpans(liveStore, stored));
     }
 
     @Override

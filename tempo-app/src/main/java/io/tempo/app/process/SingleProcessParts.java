@@ -18,6 +18,7 @@ import java.nio.file.Path;
 final class SingleProcessParts implements RecentParts {
     private final LiveStore liveStore;
     private final SpanSink sink;
+    private final RecentRequests requests;
 
     /** Adds the parts to the shell, before it listens. */
     SingleProcessParts(
@@ -26,6 +27,7 @@ final class SingleProcessParts implements RecentParts {
             LiveStore.Backend backend,
             RecentRequests requests)
             throws IOException {
+        this.requests = requests;
         liveStore =
                 new LiveStore(settings, shell.tenants(), backend, shell.clock(), shell.metrics());
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
@@ -52,7 +54,7 @@ final class SingleProcessParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new LiveSpans(liveStore);
+        return new LiveSpans(liveStore, requests);
     }
 
     @Override

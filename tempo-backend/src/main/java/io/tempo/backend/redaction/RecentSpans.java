@@ -56,6 +56,25 @@ public interface RecentSpans {
      */
     boolean areStored(TenantId tenant, String mark) throws IOException;
 
+    /** Requests whose retries this process recognizes, and does not store. */
+    interface Requests {
+        /**
+         * Forgets them, also for later processes. It is called once their spans are deleted.
+         *
+         * @throws IOException if a record of them cannot be deleted; the call can be repeated
+         */
+        void forget() throws IOException;
+    }
+
+    /**
+     * The requests that a tenant has sent so far. Those in Kafka cannot be forgotten.
+     *
+     * @throws IOException if they cannot be determined now
+     */
+    default Requests requests(TenantId tenant) throws IOException {
+        return () -> {};
+    }
+
     /** This process's own copies of some spans that are in stored blocks. For one thread. */
     interface Copies {
         /**

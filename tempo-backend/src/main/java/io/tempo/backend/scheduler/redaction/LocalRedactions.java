@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.RedactionSelectors;
 import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerContext;
@@ -42,7 +43,8 @@ public final class LocalRedactions {
     /**
      * The progress of a process in one redaction.
      *
-     * @param stored whether the spans that it had at the time of the request are in stored blocks
+     * @param stored whether the spans that it had at the time of the request are in stored blocks,
+     *     and it has forgotten their requests if that is due
      * @param refreshed the {@link Redaction#rewritten} that its block list reflects, or null
      * @param purged whether its own copies of these spans are deleted
      * @param obstacle an error, or files that may still have the traces; null if there is neither
@@ -71,6 +73,9 @@ public final class LocalRedactions {
 
     private static final class Progress {
         String mark;
+
+        /** The requests before the mark; null once it is decided whether to forget them. */
+        RecentSpans.Requests requests;
 
         /** Null until the spans before the mark are stored. */
         RecentSpans.Copies copies;
@@ -102,6 +107,7 @@ public final class LocalRedactions {
         String obstacle = null;
         try {
             if (own.mark == null) {
+                own.requests = recent.requests(redaction.tenant());
                 own.mark = recent.mark(redaction.tenant());
             }
             if (own.copies == null && recent.areStored(redaction.tenant(), own.mark)) {
@@ -110,6 +116,12 @@ public final class LocalRedactions {
                     own.lateCopiesNanos = OptionalLong.of(context.clocks().nanos());
                 }
             }
+            if (own.copies != null && mayForget(redaction, own)) {
+                if (deletesAll(redaction)) {
+                    own.requests.forget();
+                }
+                own.requests = null;
+            }
             if (own.copies != null && !own.purged && redaction.hidden() != null) {
                 obstacle = purge(own).orElse(null);
                 own.purged = obstacle == null;
@@ -117,7 +129,29 @@ public final class LocalRedactions {
         } catch (IOException e) {
             obstacle = String.valueOf(FileFailure.describe(e));
         }
-        return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
+        boolean stored = own.copies != null && !mayForget(redaction, own);
+        return new Report(stored, own.refreshed, own.purged, obstacle);
+    }
+
+    /**
+     * Requests are forgotten after their spans have left the blocks, and before the redaction says
+     * so. A process that starts later must not forget anything: its mark covers later requests.
+     */
+    private static boolean mayForget(Redaction redaction, Progress own) {
+        return own.requests != null && redaction.rewritten() != null && redaction.hidden() == null;
+    }
+
+    /**
+     * Whether a redaction is <i>Delete all traces</i>, after which users send the same data again.
+     * After any other, a retry must not bring a trace back.
+     */
+    private boolean deletesAll(Redaction redaction) throws IOException {
+        return new RedactionSelectors(context.store().objects())
+                .get(redaction)
+                .filter(traces -> traces.keepLaterSpans() && traces.query() != null)
+                .filter(traces -> traces.from() == null && traces.to() == null)
+                .filter(traces -> traces.query().matches("\\s*\\{\\s*}\\s*"))
+                .isPresent();
     }
 
     private Optional<String> purge(Progress own) throws IOException {

@@ -9,9 +9,11 @@ import io.tempo.core.otlp.SpanBatch;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
 /**
@@ -38,6 +40,9 @@ public final class RecentRequests {
     /** Oldest first. Guarded by this. */
     private final SequencedMap<Key, Attempt> attempts = new LinkedHashMap<>();
 
+    /** The memories that forget together with this one; see {@link #inFront}. */
+    private final List<RecentRequests> fronts = new CopyOnWriteArrayList<>();
+
     private record Key(TenantId tenant, Fingerprint request) {}
 
     /**
@@ -45,9 +50,13 @@ public final class RecentRequests {
      *
      * @param result empty if nothing was stored
      * @param part the spans that the result is about
+     * @param isRestored whether another process stored it, so that its age is from a wall clock
      */
     private record Attempt(
-            long beganNanos, CompletableFuture<Optional<PushResult>> result, RequestPart part) {}
+            long beganNanos,
+            CompletableFuture<Optional<PushResult>> result,
+            RequestPart part,
+            boolean isRestored) {}
 
     /**
      * An empty memory of requests.
@@ -59,6 +68,17 @@ public final class RecentRequests {
         this.maxEntries = Math.max(1, memoryBytes / ENTRY_BYTES);
         this.nanoTime = nanoTime;
         this.repeated = repeated;
+    }
+
+    /**
+     * An empty memory of the same size for an earlier stage of ingest. It forgets whatever this one
+     * is told to forget, since it would otherwise answer the requests that must be stored again.
+     */
+    public RecentRequests inFront(Counter repeatedThere) {
+        RecentRequests front =
+                new RecentRequests(maxEntries * ENTRY_BYTES, nanoTime, repeatedThere);
+        fronts.add(front);
+        return front;
     }
 
     /**
@@ -83,9 +103,9 @@ public final class RecentRequests {
         Key key = new Key(tenant, part.request());
         long began = nanoTime.getAsLong() - (age.isNegative() ? 0 : age.toNanos());
         var stored = CompletableFuture.completedFuture(Optional.of(PushResult.ALL_STORED));
-        Attempt other = add(key, new Attempt(began, stored, part));
+        Attempt other = add(key, new Attempt(began, stored, part, true));
         if (other != null) {
-            attempts.put(key, new Attempt(other.beganNanos, stored, part.union(other.part)));
+            attempts.put(key, new Attempt(other.beganNanos, stored, part.union(other.part), true));
         }
     }
 
@@ -100,7 +120,8 @@ public final class RecentRequests {
                 new Attempt(
                         nanoTime.getAsLong(),
                         new CompletableFuture<>(),
-                        RequestPart.whole(key.request));
+                        RequestPart.whole(key.request),
+                        false);
         for (Attempt first = add(key, own); first != null; first = add(key, own)) {
             Optional<PushResult> result = first.result.join();
             if (result.isPresent()) {
@@ -144,5 +165,24 @@ public final class RecentRequests {
     /** Forgets all requests, because the store has dropped their spans. */
     public synchronized void forgetAll() {
         attempts.clear();
+        fronts.forEach(RecentRequests::forgetAll);
+    }
+
+    /**
+     * Returns an action that forgets the requests which a tenant has sent until now, and all of its
+     * restored ones, so that the same bytes are stored again.
+     */
+    public Runnable forgetting(TenantId tenant) {
+        long now = nanoTime.getAsLong();
+        return () -> forget(tenant, now);
+    }
+
+    private synchronized void forget(TenantId tenant, long untilNanos) {
+        attempts.entrySet()
+                .removeIf(entry ->
+                        entry.getKey().tenant.equals(tenant)
+                                && (entry.getValue().isRestored
+                                        || entry.getValue().beganNanos - untilNanos <= 0));
+        fronts.forEach(front -> front.forget(tenant, untilNanos));
     }
 }
