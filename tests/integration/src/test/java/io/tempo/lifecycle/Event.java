@@ -20,6 +20,13 @@ enum Event {
     PUSH_EVEN_TRAFFIC(1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER),
     RETRY(6, model -> model.senders.retry()),
     SEND_REDACTED_AGAIN(2, model -> model.senders.sendRedactedAgain()),
+    SEND_AGAIN_AFTER_DELETING_ALL(
+            1,
+            model -> model.senders.sendAgainAfterDeletingAll(),
+            MONOLITHIC,
+            FOLDER,
+            REPLICAS,
+            BUCKET_LOG),
     FOLLOW(2, model -> model.senders.follow()),
     PRODUCE(3, model -> model.topic.produce()),
     PRODUCE_BACKLOG(2, model -> model.topic.produceBacklog()),

@@ -121,6 +121,9 @@ class LifecycleModelTest {
                 COUNTED_ERRORS,
                 RESTORED_BLOCKS);
         check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
+        check(
+                "MONOLITHIC,4096,SEND_AGAIN_AFTER_DELETING_ALL:1",
+                Mechanism.SENT_AGAIN_AFTER_DELETION);
         check("MONOLITHIC,3,PUSH:1,STORE_FOREIGN_OBJECTS:1,PASS_SIX_WEEKS");
         check("MONOLITHIC,2,UPGRADE_WITH_CHANGED_RULE,PASS_DAYS:1,QUERY:1", DROPPED_TRACES);
         check(
@@ -299,6 +302,24 @@ class LifecycleModelTest {
                 "MONOLITHIC,4096,PUSH:1,REDACT_BY_ID:1,AWAIT_REDACTIONS,RETRY:1,QUERY:1",
                 RETRY_OF_REDACTED_SPANS,
                 FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void retryAfterClearingSomeTracesRestoresNoSpans() throws IOException {
+        check(
+                "MONOLITHIC,4096,PUSH:1,CLEAR:2,RETRY:1,RETRY:2,RETRY:3,QUERY:1",
+                RETRY_OF_REDACTED_SPANS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"MONOLITHIC", "REPLICAS", "BUCKET_LOG"})
+    @FullSuite
+    void requestsAreStoredAgainAfterDeletingAll(String mode) throws IOException {
+        check(
+                mode + ",4096,SEND_AGAIN_AFTER_DELETING_ALL:1,SEND_AGAIN_AFTER_DELETING_ALL:4096",
+                Mechanism.KILLED_AFTER_DELETION,
+                Mechanism.SENT_AGAIN_AFTER_DELETION);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.tempo.core.json.Json;
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
 import io.tempo.simulation.Client.Response;
+import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.SimulatedProcess;
 
 import java.io.File;
@@ -124,19 +125,8 @@ final class RedactionEvents {
         model.topic.awaitConsumed();
         prepare();
         String tenant = model.someTenant();
-        // The Kafka receiver may store these before or after the redaction.
-        model.oracle.spans(tenant).stream()
-                .filter(span -> span.state == State.QUEUED)
-                .forEach(span -> span.state = State.IN_DOUBT);
         // If blocks remain, the redaction waits much longer for the deletion of their predecessors.
-        boolean isAll = model.random.nextInt(3) == 0;
-        ObjectNode request =
-                JsonNodeFactory.instance
-                        .objectNode()
-                        .put("query", isAll ? "{ }" : "{ name = \"GET /cart\" }")
-                        .put("keepLaterSpans", true);
-        Open redaction = submit(tenant, request, span -> isAll || span.name.equals("GET /cart"));
-        await(() -> hiding.contains(redaction.id));
+        Open redaction = hideEarlierSpans(tenant, model.random.nextInt(3) == 0);
         List<ModelSpan> later = new ArrayList<>(model.senders.newRequests(tenant, 2));
         List<ModelTrace> onlyByThis =
                 redaction.matches.stream()
@@ -220,6 +210,36 @@ final class RedactionEvents {
         List<ModelSpan> spans = model.senders.newRequests(tenant, 1);
         model.senders.send(spans);
         return spans.getFirst();
+    }
+
+    /** <i>Delete all traces</i>; returns as soon as they are hidden. */
+    void deleteAll(String tenant) {
+        model.topic.awaitConsumed();
+        prepare();
+        hideEarlierSpans(tenant, true);
+    }
+
+    /** Notes that spans are sent again, which the last redaction must keep from now on. */
+    void keep(List<ModelSpan> spans) {
+        open.forEach(redaction -> spans.forEach(span -> span.keptBy = redaction.id));
+    }
+
+    private Open hideEarlierSpans(String tenant, boolean isAll) {
+        // The Kafka receiver may store these before or after the redaction.
+        model.oracle.spans(tenant).stream()
+                .filter(span -> span.state == State.QUEUED)
+                .forEach(span -> span.state = State.IN_DOUBT);
+        ObjectNode request =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("query", isAll ? "{ }" : "{ name = \"GET /cart\" }")
+                        .put("keepLaterSpans", true);
+        Open redaction = submit(tenant, request, span -> isAll || span.name.equals("GET /cart"));
+        await(() -> hiding.contains(redaction.id));
+        if (isAll && model.deployment.mode() != Mode.MICROSERVICES) {
+            model.senders.retryNoEarlierRequest(tenant);
+        }
+        return redaction;
     }
 
     private void redact(String query, Predicate<ModelSpan> matches) {

@@ -135,11 +135,7 @@ final class Senders {
     /** Sends a request again, as a client does that has missed the response. */
     void retry() {
         model.deployment.awaitReady(model.random);
-        recent.removeIf(request -> request.sent.plus(RETRY_WITHIN).isBefore(model.now()));
-        // A new process can only tell the age of a request from the wall clock.
-        recent.removeIf(request -> hasRestarted(request) && !request.sent.isAfter(lastClockJump));
-        // An owner that does not recognize such a retry stores the redacted spans again.
-        recent.removeIf(request -> isRedacted(request) && !isRecognized(request));
+        recent.removeIf(request -> !mayRetry(request));
         model.hasEffect = !recent.isEmpty();
         if (recent.isEmpty()) {
             return;
@@ -152,6 +148,14 @@ final class Senders {
                 Mechanism.RETRY_AFTER_REDACTION);
         // A retry that is refused could come too late the next time.
         attempt(request);
+    }
+
+    private boolean mayRetry(Request request) {
+        return !request.sent.plus(RETRY_WITHIN).isBefore(model.now())
+                // A new process can only tell the age of a request from the wall clock.
+                && (!hasRestarted(request) || request.sent.isAfter(lastClockJump))
+                // An owner that does not recognize such a retry stores the redacted spans again.
+                && (!isRedacted(request) || isRecognized(request));
     }
 
     private boolean hasRestarted(Request request) {
@@ -178,6 +182,39 @@ final class Senders {
 
             send(trace.spans.stream().filter(span -> !span.isLogRecord).toList());
         }
+    }
+
+    /**
+     * Sends requests, deletes all traces of their tenant, and sends the same bytes again, which
+     * must be stored. Another tenant's request must still count as a retry.
+     */
+    void sendAgainAfterDeletingAll() {
+        boolean kills = model.random.nextBoolean();
+        String tenant = model.someTenant();
+        model.redactions.awaitAll();
+        List<List<ModelSpan>> requests = new ArrayList<>();
+        for (String sender : Model.TENANTS) {
+            requests.add(newRequests(sender, 4));
+            send(requests.getLast());
+        }
+        model.redactions.deleteAll(tenant);
+        if (kills) {
+            model.faults.kill();
+            model.coverage.add(Mechanism.KILLED_AFTER_DELETION);
+        }
+        model.deployment.awaitReady(model.random);
+        for (Request request : List.copyOf(recent)) {
+            if (requests.contains(request.spans) && mayRetry(request)) {
+                attempt(request);
+            }
+        }
+        List<ModelSpan> deleted = requests.get(Model.TENANTS.indexOf(tenant));
+        Instant sent = deleted.getFirst().earliestArrival;
+        model.coverage.addIf(
+                sent.plus(RETRY_WITHIN).isAfter(model.now()), Mechanism.SENT_AGAIN_AFTER_DELETION);
+        model.redactions.keep(deleted);
+        send(deleted);
+        Model.TENANTS.forEach(each -> model.query(each, false).checkSome(1));
     }
 
     /** A poll of a followed search may repeat traces, but must have those that got spans. */
@@ -225,6 +262,11 @@ final class Senders {
     /** For a change after which the product cannot recognize the retry of an earlier request. */
     void retryNoEarlierRequest() {
         recent.clear();
+    }
+
+    /** As {@link #retryNoEarlierRequest()}, for one tenant. */
+    void retryNoEarlierRequest(String tenant) {
+        recent.removeIf(request -> request.spans.getFirst().trace.tenant.equals(tenant));
     }
 
     void clockHasJumped() {
