@@ -20,7 +20,13 @@ import java.util.function.Supplier;
  *
  * <p>The live store's syncs do nothing here: the instance waits for the log before it acknowledges.
  */
-record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implements SegmentLog {
+record BucketSegmentLog(
+        BucketLog log,
+        TenantId tenant,
+        UUID storedBlock,
+        RequestFiles requestFiles,
+        RequestFiles.Entries requests)
+        implements SegmentLog {
 
     /**
      * The record type that says: all files of the segment's block are in the store, except its
@@ -30,10 +36,11 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
     static final byte COMMIT = 64;
 
     /** Gives the heads of a tenant their logs. */
-    record Heads(BucketLog log, TenantId tenant) implements Source {
+    record Heads(BucketLog log, TenantId tenant, RequestFiles requestFiles) implements Source {
         @Override
         public SegmentLog begin(UUID blockId, Instant now) {
-            return new BucketSegmentLog(log, tenant, blockId);
+            return new BucketSegmentLog(
+                    log, tenant, blockId, requestFiles, new RequestFiles.Entries());
         }
     }
 
@@ -44,20 +51,35 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
             Supplier<RequestPart> part,
             int maxAttributeBytes,
             long nowMillis) {
-        append(
-                SegmentRecord.PUSHED,
-                SegmentRecord.pushedDetails(nowMillis, maxAttributeBytes),
-                SegmentRecord.pushedBody(batch, spans, part.get()));
+        log.append(
+                new LogRecord(
+                        tenant,
+                        storedBlock,
+                        SegmentRecord.PUSHED,
+                        ByteBuffer.wrap(SegmentRecord.pushedDetails(nowMillis, maxAttributeBytes)),
+                        SegmentRecord.pushedBody(batch, spans, part.get())));
         return 0;
     }
 
-    /** Writes the {@link #COMMIT}, and waits until it is durable. */
-    void commit(BlockMeta meta) throws IOException {
-        append(COMMIT, new byte[0], ByteBuffer.wrap(BlockMetaJson.write(meta)));
-        log.syncNow();
+    @Override
+    public void inColumns(Supplier<RequestPart> part, long arrivalMillis) {
+        requests.add(part.get(), arrivalMillis);
     }
 
-    private void append(byte type, byte[] details, ByteBuffer body) {
-        log.append(new LogRecord(tenant, storedBlock, type, ByteBuffer.wrap(details), body));
+    @Override
+    public long memoryBytes() {
+        return requests.memoryBytes();
+    }
+
+    @Override
+    public void completing(TenantId owner) {
+        requestFiles.write(owner, storedBlock, requests);
+    }
+
+    /** Writes the {@link #COMMIT}, and waits until it is durable. */
+    static void commit(BucketLog log, TenantId tenant, BlockMeta meta) throws IOException {
+        ByteBuffer body = ByteBuffer.wrap(BlockMetaJson.write(meta));
+        log.append(new LogRecord(tenant, meta.blockId(), COMMIT, ByteBuffer.allocate(0), body));
+        log.syncNow();
     }
 }

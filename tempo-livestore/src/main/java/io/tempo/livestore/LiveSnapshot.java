@@ -41,6 +41,7 @@ final class LiveSnapshot implements LivePart {
     private final int spanCount;
     private final long startNanos;
     private final long endNanos;
+    private final boolean hasPossibleDuplicates;
     private Derived derived = new Derived();
 
     /** What is computed from the columns; shared with the {@link #readable} copies. */
@@ -55,7 +56,9 @@ final class LiveSnapshot implements LivePart {
             SpanColumns columns,
             SegmentSlices slices,
             long startNanos,
-            long endNanos) {
+            long endNanos,
+            boolean hasPossibleDuplicates) {
+        this.hasPossibleDuplicates = hasPossibleDuplicates;
         this.slices = slices;
         this.tenant = tenant;
         this.blockId = blockId;
@@ -72,7 +75,7 @@ final class LiveSnapshot implements LivePart {
         if (columns == null) {
             return tenant.part(blockId).map(RecentPart::readable).orElse(this);
         }
-        LiveSnapshot copy = new LiveSnapshot(tenant, blockId, columns, slices, startNanos, endNanos);
+        LiveSnapshot copy = new LiveSnapshot(tenant, blockId, columns, slices, startNanos, endNanos, hasPossibleDuplicates);
         copy.derived = derived;
         return copy;
     }
@@ -134,6 +137,11 @@ final class LiveSnapshot implements LivePart {
     @Override
     public long endNanos() {
         return endNanos;
+    }
+
+    @Override
+    public boolean hasPossibleDuplicates() {
+        return hasPossibleDuplicates;
     }
 
     @Override

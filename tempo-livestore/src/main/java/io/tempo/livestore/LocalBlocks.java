@@ -105,7 +105,14 @@ final class LocalBlocks implements AutoCloseable {
             boolean indexed,
             Instant now)
             throws IOException {
-        return write(tenant, spec(settings, policy, tenant, segment, choice), segment.log, block -> block.add(SortedTraces.of(segment.columns())), indexed, now);
+        Content content =
+                block -> {
+                    block.add(SortedTraces.of(segment.columns()));
+                    if (segment.hasPossibleDuplicates) {
+                        block.notePossibleDuplicates();
+                    }
+                };
+        return write(tenant, spec(settings, policy, tenant, segment, choice), segment.log, content, indexed, now);
     }
 
     /** Adds the traces of a block. */

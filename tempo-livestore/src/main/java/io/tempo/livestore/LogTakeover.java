@@ -18,6 +18,7 @@ import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.Handover;
+import io.tempo.core.peers.Peer;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -54,6 +55,7 @@ import java.util.stream.Collectors;
  *   <li>Each segment without a commit is rebuilt and uploaded under a new block id, without its
  *       {@code meta.json}. The new block replaces the segment's id, so the old owner leaves the
  *       segment out of answers if it is still running.
+ *   <li>The requests of all unpublished segments are written to {@link BucketRequestLists}.
  *   <li>The metas of these blocks and of committed ones are proposed as the result, {@code
  *       {"blocks": [meta, …], "lost": [key, …]}}. Only the first proposal counts.
  *   <li>The result's blocks are published, and added to the log's {@link Handover}.
@@ -80,6 +82,7 @@ final class LogTakeover {
     private final BlockList list;
     private final LiveStoreSettings settings;
     private final TenantPolicy policy;
+    private final BucketRequestLists requestLists;
     private final UUID incarnation;
     private final Path scratch;
     private final int parallelism;
@@ -159,6 +162,7 @@ final class LogTakeover {
             LiveStore.Backend backend,
             LiveStoreSettings settings,
             TenantPolicy policy,
+            BucketRequestLists requestLists,
             UUID incarnation,
             Path scratch,
             int parallelism) {
@@ -166,6 +170,7 @@ final class LogTakeover {
         this.list = backend.list();
         this.settings = settings;
         this.policy = policy;
+        this.requestLists = requestLists;
         this.incarnation = incarnation;
         this.scratch = scratch;
         this.parallelism = parallelism;
@@ -188,6 +193,9 @@ final class LogTakeover {
             lost.clear();
             lost.addAll(result.lost);
             publish(result.blocks);
+            if (mayListLostSpans()) {
+                requestLists.deleteOfIncarnation(incarnation);
+            }
             return new Result(result.blocks, Set.copyOf(lost));
         } catch (IOException e) {
             throw new IOException(
@@ -195,6 +203,16 @@ final class LogTakeover {
                             .formatted(FileFailure.describe(e), log.abandonKey()),
                     e);
         }
+    }
+
+    /**
+     * A retry is the last chance of lost spans. No list has those of a damaged object, but one may
+     * have those of a lost block, or of what only this attempt has given up.
+     */
+    private boolean mayListLostSpans() throws IOException {
+        return !lost.isEmpty()
+                && (lost.stream().anyMatch(what -> !what.startsWith(Peer.FOLDER))
+                        || log.isAbandoned());
     }
 
     private Optional<Result> decided() throws IOException {
@@ -284,6 +302,9 @@ final class LogTakeover {
         TenantId tenant = index.tenants.get(id);
         SealedLog.Place commit = index.commits.get(id);
         if (commit != null) {
+            if (!isPublished(tenant, id)) {
+                writeRequests(id, index);
+            }
             return Optional.of(BlockMetaJson.read(bytes(commit.read().body()), "commit of " + id));
         }
         if (uploaded.containsKey(id)) {
@@ -297,11 +318,24 @@ final class LogTakeover {
             replay(id, index, segment);
             if (!segment.isEmpty()) {
                 uploaded.put(id, upload(tenant, segment, id));
+                writeRequests(id, index);
             }
             return Optional.ofNullable(uploaded.get(id));
         } finally {
             memory.add(-segment.accountedBytes);
         }
+    }
+
+    private void writeRequests(UUID id, Index index) throws IOException {
+        RequestFiles.Entries requests = new RequestFiles.Entries();
+        for (SealedLog.Place place : index.records.getOrDefault(id, List.of())) {
+            LogRecord record = place.read();
+            if (parse(record) instanceof SegmentRecord.Pushed pushed) {
+                SegmentRecord.part(pushed, bytes(record.body()))
+                        .ifPresent(part -> requests.add(part, pushed.arrivalMillis()));
+            }
+        }
+        requestLists.write(incarnation, index.tenants.get(id), id, requests.encode());
     }
 
     private void replay(UUID id, Index index, Segment segment) throws IOException {
@@ -333,6 +367,9 @@ final class LogTakeover {
                         LocalBlocks.spec(
                                 settings, policy, tenant, segment, new DedicatedColumnChoice()))) {
             writer.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
+            // Other members have taken the retries of its last requests, and the log does not say
+            // which records were stored for another owner.
+            writer.notePossibleDuplicates();
             return writer.finish().withReplaces(List.of(replaced));
         }
     }

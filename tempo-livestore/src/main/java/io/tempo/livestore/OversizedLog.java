@@ -65,6 +65,9 @@ final class OversizedLog {
     }
 
     private void addRanges(BlockWriter block) throws IOException {
+        if (range.hasPossibleDuplicates) {
+            block.notePossibleDuplicates();
+        }
         while (range != null) {
             spans += range.columns().spanCount;
             block.add(SortedTraces.of(range.columns()));

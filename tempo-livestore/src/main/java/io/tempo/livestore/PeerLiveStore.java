@@ -62,6 +62,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private final Counter failedTakeovers;
     private final Counter lostObjects;
     private final Leftovers leftovers;
+    private final BucketRequestLists requestLists;
+    private final UnstoredAge unstoredAge;
     private final Set<UUID> hurried = new HashSet<>();
 
     /** Takeovers that have begun. For the thread of takeovers. */
@@ -126,6 +128,10 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         this.takeovers = metrics.counter("tempo_peers_takeovers_total");
         this.failedTakeovers = metrics.counter("tempo_peers_failed_takeovers_total");
         this.leftovers = new Leftovers(backend.store().objects(), options.parallelRequests);
+        this.requestLists =
+                new BucketRequestLists(
+                        backend.store().objects(), options.parallelRequests, options.nanoTime);
+        this.unstoredAge = new UnstoredAge(options.nanoTime);
         this.lostObjects = metrics.counter("tempo_peers_log_lost_objects_total");
     }
 
@@ -160,7 +166,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
                                 ? new StoreMode.LogInBucket(
-                                        options.keptAfterCopy, flushed, log.get())
+                                        options.keptAfterCopy, flushed, log.get(), id, requestLists)
                                 : new StoreMode.LocalLog(options.keptAfterCopy, flushed),
                         metrics);
         try {
@@ -172,6 +178,21 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         // Releases old local blocks before the first query.
         store.sweep();
         current = new Incarnation(id, store, flushed, log);
+    }
+
+    @Override
+    public void restoreRequests(Set<UUID> members, RecentRequests requests) throws IOException {
+        requestLists.restore(members, RequestFiles.Listener.restoring(requests, clock));
+    }
+
+    /** Keeps all replicas from restoring the requests in a tenant's stored blocks. */
+    public void forgetStoredRequests(TenantId tenant) throws IOException {
+        requestLists.deleteOfTenant(tenant);
+    }
+
+    @Override
+    public Duration unstoredAge() {
+        return unstoredAge.of(current.store);
     }
 
     private LiveStore create(LiveStoreSettings where, StoreMode mode, MeterRegistry registry) {
@@ -197,8 +218,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             try {
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {
-                    LiveStoreFiles.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
-                    LiveStoreFiles.delete(settings.walPath().resolve(RequestFiles.FOLDER));
+                    deleteFilesOfStoredBlocks();
                     return;
                 }
             } finally {
@@ -314,6 +334,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             releaseStored(now, now.log.get());
             now.log.get().trim();
         }
+        requestLists.deleteExpired();
     }
 
     private synchronized void releaseStored(Incarnation now, BucketLog log) throws IOException {
@@ -387,6 +408,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 backend,
                 settings,
                 policy,
+                requestLists,
                 incarnation,
                 directory(UUID.randomUUID()),
                 options.parallelRequests);
@@ -418,6 +440,19 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         }
         now.flushed.saveComplete();
         if (now.log.isEmpty()) {
+            // The files are deleted with the local blocks, since no redaction could reach them.
+            RequestFiles files = now.store.requestFiles();
+            Concurrently.forEach(
+                    List.copyOf(files.blocks().entrySet()),
+                    options.parallelRequests,
+                    block ->
+                            files.content(block.getValue(), block.getKey())
+                                    .ifPresent(list ->
+                                            requestLists.write(
+                                                    now.id,
+                                                    block.getValue(),
+                                                    block.getKey(),
+                                                    list)));
             return true;
         }
         releaseStored(now, now.log.get());
@@ -427,7 +462,12 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     @Override
     public void deleteLocalBlocks() throws IOException {
         LiveStoreFiles.delete(options.scratch);
+        deleteFilesOfStoredBlocks();
+    }
+
+    private void deleteFilesOfStoredBlocks() throws IOException {
         LiveStoreFiles.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
+        LiveStoreFiles.delete(settings.walPath().resolve(RequestFiles.FOLDER));
     }
 
     /** Stops at once; spans that are in no stored block remain in the log. */

@@ -61,14 +61,15 @@ final class Recovery {
             LocalBlocks blocks,
             LiveTenants tenants,
             FinishedLogs finishedLogs,
-            RequestFiles requestFiles)
+            RequestFiles requestFiles,
+            StoreMode mode)
             throws IOException {
         this.requestFiles = requestFiles;
         this.context = context;
         this.blocks = blocks;
         this.tenants = tenants;
         this.finishedLogs = finishedLogs;
-        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs, requestFiles);
+        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs, requestFiles, mode instanceof StoreMode.AmongPeers);
     }
 
     /**

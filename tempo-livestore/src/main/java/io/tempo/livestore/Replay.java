@@ -45,6 +45,7 @@ final class Replay {
     private final LiveStoreMetrics metrics;
     private final FinishedLogs finished;
     private final RequestFiles requestFiles;
+    private final boolean hasPossibleDuplicates;
     private final List<LogFile> files = new ArrayList<>();
 
     /** Traces that other segments have taken over, by the segment that they were in. */
@@ -68,7 +69,8 @@ final class Replay {
         }
     }
 
-    private Replay(LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles) {
+    private Replay(LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles, boolean hasPossibleDuplicates) {
+        this.hasPossibleDuplicates = hasPossibleDuplicates;
         this.requestFiles = requestFiles;
         this.metrics = metrics;
         this.finished = finished;
@@ -78,10 +80,11 @@ final class Replay {
      * Looks through the files of a directory.
      *
      * @param finished deletes them when the segments are blocks
+     * @param hasPossibleDuplicates true for a replica, whose retries others may have taken while it was down
      */
-    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles)
+    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles, boolean hasPossibleDuplicates)
             throws IOException {
-        Replay replay = new Replay(metrics, finished, requestFiles);
+        Replay replay = new Replay(metrics, finished, requestFiles, hasPossibleDuplicates);
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path path : entries) {
                 if (Files.isRegularFile(path)) {
@@ -152,6 +155,7 @@ final class Replay {
                         file.blockId(),
                         file.created(),
                         OwnLog.replayed(file.blockId(), file.path(), finished, requestFiles));
+        segment.hasPossibleDuplicates = hasPossibleDuplicates;
         segment.carriedFrom.addAll(file.carriedFrom());
         Set<TraceId> elsewhere = carriedOut.getOrDefault(file.blockId(), Set.of());
         try (WalReader reader = new WalReader(file.path(), file.name())) {

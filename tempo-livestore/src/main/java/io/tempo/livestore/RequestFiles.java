@@ -20,11 +20,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
@@ -48,6 +51,12 @@ final class RequestFiles {
     /** Takes the stored parts of requests. */
     interface Listener {
         void stored(TenantId tenant, RequestPart part, long arrivalMillis);
+
+        /** Restores them to a memory of requests, with their ages by a clock. */
+        static Listener restoring(RecentRequests requests, Clock clock) {
+            return (tenant, part, arrival) ->
+                    requests.restore(tenant, part, Duration.ofMillis(clock.millis() - arrival));
+        }
     }
 
     /** The content of a file while its segment grows. Not thread-safe. */
@@ -57,6 +66,13 @@ final class RequestFiles {
         void add(RequestPart part, long arrivalMillis) {
             bytes.writeBytes(Longs.toByteArray(arrivalMillis));
             bytes.writeBytes(part.toBytes());
+        }
+
+        /** The content of the file. */
+        byte[] encode() {
+            byte[] content = bytes.toByteArray();
+            return Bytes.concat(
+                    content, Ints.toByteArray(WalWriter.checksum(content, 0, content.length)));
         }
 
         /** The buffer doubles as it grows. */
@@ -76,18 +92,17 @@ final class RequestFiles {
         this.clock = clock;
     }
 
-    /** Writes the file of a segment, whose log must be synced already. */
+    private Path path(TenantId tenant, UUID blockId) {
+        return folder.resolve(blockId + "+" + tenant.value());
+    }
+
+    /** Writes the file of a segment. If a restart reads it, the log must be synced already. */
     void write(TenantId tenant, UUID blockId, Entries entries) {
-        Path path = folder.resolve(blockId + "+" + tenant);
-        byte[] content = entries.bytes.toByteArray();
+        Path path = path(tenant, blockId);
         try {
             Files.createDirectories(folder);
             files.put(path, clock.instant());
-            Files.write(
-                    path,
-                    Bytes.concat(
-                            content,
-                            Ints.toByteArray(WalWriter.checksum(content, 0, content.length))));
+            Files.write(path, entries.encode());
         } catch (IOException e) {
             LOG.warn(
                     "Cannot write {}; a retry after a restart may count twice: {}",
@@ -101,7 +116,7 @@ final class RequestFiles {
      * or a redaction may delete the block before a restart.
      */
     void markStored(TenantId tenant, UUID blockId) {
-        Instant written = files.get(folder.resolve(blockId + "+" + tenant));
+        Instant written = files.get(path(tenant, blockId));
         if (written == null) {
             return;
         }
@@ -159,7 +174,34 @@ final class RequestFiles {
         }
     }
 
-    private static void read(TenantId tenant, byte[] content, Listener listener) {
+    /** The content of a block's file; empty if it has expired or cannot be read. */
+    Optional<byte[]> content(TenantId tenant, UUID blockId) {
+        try {
+            return Optional.of(Files.readAllBytes(path(tenant, blockId)));
+        } catch (IOException e) {
+            LOG.debug("block {} has no request list", blockId, e);
+            return Optional.empty();
+        }
+    }
+
+    /** The tenants of the blocks that have a file. */
+    Map<UUID, TenantId> blocks() {
+        Map<UUID, TenantId> blocks = new TreeMap<>();
+        for (Path path : files.keySet()) {
+            String[] name = path.getFileName().toString().split("\\+", 2);
+            if (name.length == 2) {
+                blocks.put(UUID.fromString(name[0]), new TenantId(name[1]));
+            }
+        }
+        return blocks;
+    }
+
+    /**
+     * Reports the entries of a file's content.
+     *
+     * @throws IllegalArgumentException or {@link BufferUnderflowException}, if it is damaged
+     */
+    static void read(TenantId tenant, byte[] content, Listener listener) {
         int length = content.length - Integer.BYTES;
         if (length < 0
                 || ByteBuffer.wrap(content).getInt(length)
@@ -176,11 +218,9 @@ final class RequestFiles {
     /** Durably deletes a tenant's files, except those of blocks that are not stored yet. */
     void deleteStored(TenantId tenant, Set<UUID> unstored) throws IOException {
         boolean deleted = false;
-        for (Path path : Set.copyOf(files.keySet())) {
-            String[] name = path.getFileName().toString().split("\\+", 2);
-            if (name.length == 2
-                    && name[1].equals(tenant.value())
-                    && !unstored.contains(UUID.fromString(name[0]))) {
+        for (Map.Entry<UUID, TenantId> block : blocks().entrySet()) {
+            if (block.getValue().equals(tenant) && !unstored.contains(block.getKey())) {
+                Path path = path(tenant, block.getKey());
                 deleted |= Files.deleteIfExists(path);
                 files.remove(path);
             }

@@ -66,6 +66,9 @@ final class Segment {
     private long lastArrivalMillis = Long.MIN_VALUE;
     private long wireBytes;
 
+    /** See {@link io.tempo.core.block.BlockMeta#hasPossibleDuplicates}. */
+    boolean hasPossibleDuplicates;
+
     /** What the memory account was told. */
     long accountedBytes;
 
@@ -176,7 +179,7 @@ final class Segment {
     LiveSnapshot snapshot(LiveTenant tenant) {
         LiveSnapshot last = lastSnapshot.get();
         if (last == null || !last.shows(columns)) {
-            last = new LiveSnapshot(tenant, blockId, columns, slices, minStartNanos, maxEndNanos);
+            last = new LiveSnapshot(tenant, blockId, columns, slices, minStartNanos, maxEndNanos, hasPossibleDuplicates);
             lastSnapshot = new WeakReference<>(last);
         }
         return last;

@@ -23,12 +23,13 @@ sealed interface StoreMode {
     boolean releases(LocalBlock block, Instant oldest, Instant now);
 
     /** Where the heads of a tenant are logged. */
-    default SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
+    default SegmentLog.Source logs(TenantId tenant, OwnLog.Files local) {
         return local;
     }
 
     /** Called when a block's files are copied; its meta is published only if this returns. */
-    default void commit(TenantId tenant, BlockMeta meta) throws IOException {}
+    default void commit(TenantId tenant, BlockMeta meta, RequestFiles requests)
+            throws IOException {}
 
     /** Called when a block is published, before its segment counts as stored. */
     default void published(TenantId tenant, UUID block) {}
@@ -77,16 +78,25 @@ sealed interface StoreMode {
     record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed) implements AmongPeers {}
 
     /** {@code peers.log: bucket}. */
-    record LogInBucket(Duration keptAfterCopy, FlushedBlocks flushed, BucketLog log)
+    record LogInBucket(
+            Duration keptAfterCopy,
+            FlushedBlocks flushed,
+            BucketLog log,
+            UUID incarnation,
+            BucketRequestLists lists)
             implements AmongPeers {
         @Override
-        public SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
-            return new BucketSegmentLog.Heads(log, tenant);
+        public SegmentLog.Source logs(TenantId tenant, OwnLog.Files local) {
+            return new BucketSegmentLog.Heads(log, tenant, local.requestFiles());
         }
 
         @Override
-        public void commit(TenantId tenant, BlockMeta meta) throws IOException {
-            new BucketSegmentLog(log, tenant, meta.blockId()).commit(meta);
+        public void commit(TenantId tenant, BlockMeta meta, RequestFiles requests)
+                throws IOException {
+            BucketSegmentLog.commit(log, tenant, meta);
+            // A takeover writes the lists only of blocks that are not published.
+            requests.content(tenant, meta.blockId())
+                    .ifPresent(list -> lists.write(incarnation, tenant, meta.blockId(), list));
         }
     }
 }

@@ -79,7 +79,7 @@ final class LogTakeoverTest {
     private void commit() throws IOException {
         push(1);
         objects.put(BlockStore.key(TENANT, segment, BlockStore.DATA), new byte[1]);
-        new BucketSegmentLog(log, TENANT, segment).commit(own);
+        BucketSegmentLog.commit(log, TENANT, own);
     }
 
     private LogTakeover takeover() throws IOException {
@@ -88,6 +88,7 @@ final class LogTakeoverTest {
                 LiveStoreSettings.of(
                         CONFIG.liveStore(), CONFIG.storage().trace().block(), MEMORY_BYTES),
                 FixedPolicy.NO_LIMITS,
+                new BucketRequestLists(objects, 1, () -> 0),
                 incarnation,
                 Files.createTempDirectory(folder, "scratch"),
                 1);

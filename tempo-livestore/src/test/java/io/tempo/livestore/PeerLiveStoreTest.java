@@ -191,7 +191,7 @@ class PeerLiveStoreTest {
 
         AtomicInteger requests = new AtomicInteger();
         instance.atRequest = key -> requests.addAndGet(key.contains("/log/") ? 1 : 0);
-        peers.pass(Duration.ofMinutes(2));
+        peers.pass(Duration.ofMinutes(5));
         assertThat(requests).hasValue(0);
         assertThat(instance.leave()).isTrue();
         assertThat(peers.bucket.list("@peers/")).isEmpty();

@@ -86,6 +86,9 @@ final class SimulatedPeers implements AutoCloseable {
     /** The first {@link Instance#atRequest} of instances that start from now on. */
     Request atRequest = _ -> {};
 
+    /** Whether instances that start from now on have the right time. */
+    boolean clocksAgree;
+
     /** Pairs of instances that cannot reach each other. */
     final Set<Set<Instance>> partitions = new HashSet<>();
 
@@ -285,7 +288,8 @@ final class SimulatedPeers implements AutoCloseable {
             this.disk = disk;
             this.address = address;
             // Wall clocks are up to half an hour apart, and monotonic ones have any origin.
-            clock = new MutableClock(START.plus(elapsed).plusSeconds(random.nextInt(-900, 900)));
+            int error = clocksAgree ? 0 : random.nextInt(-900, 900);
+            clock = new MutableClock(START.plus(elapsed).plusSeconds(error));
             long origin = random.nextLong();
             objects.failWhen((_, key) -> request(key));
             objects.loseAnswerWhen((_, key) -> request(key));

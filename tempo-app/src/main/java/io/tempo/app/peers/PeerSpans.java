@@ -13,6 +13,7 @@ import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.PeerLiveStore;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -64,7 +65,12 @@ public final class PeerSpans implements RecentSpans {
 
     @Override
     public Requests requests(TenantId tenant) throws IOException {
-        return own().requests(tenant);
+        Requests here = own().requests(tenant);
+        return () -> {
+            // In this order, so that nothing is restored from the bucket afterwards.
+            store.forgetStoredRequests(tenant);
+            here.forget();
+        };
     }
 
     @Override
@@ -106,6 +112,11 @@ public final class PeerSpans implements RecentSpans {
     private static Instances.Instance instance(Member member) {
         return new Instances.Instance(
                 member.name(), member.id(), member.log() == PeersConfig.Log.LOCAL);
+    }
+
+    @Override
+    public boolean areAllStored(Duration age) {
+        return peer.areAllStored(age);
     }
 
     @Override

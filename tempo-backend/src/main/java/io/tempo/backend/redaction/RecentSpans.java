@@ -3,6 +3,7 @@ package io.tempo.backend.redaction;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -132,6 +133,14 @@ public interface RecentSpans {
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */
     default Optional<Instances> instances() {
         return Optional.empty();
+    }
+
+    /**
+     * Whether the spans that any replica received longer ago than this are known to be in stored
+     * blocks. True without replicas.
+     */
+    default boolean areAllStored(Duration age) {
+        return true;
     }
 
     /** Whether the takeover of an instance may yet publish blocks that have no meta now. */

@@ -63,7 +63,7 @@ final class BlockJobCodec {
             case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite));
             case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
-                    withOthers(originals, rewrite);
+                    withOthers(originals, rewrite).setDropDuplicates(true);
             case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite).setCountOnly(true).setSearch(true));
         }
@@ -137,7 +137,9 @@ final class BlockJobCodec {
                 };
         List<BlockMeta> others = metas(rewrite.getOthersList(), place);
         if (traces == null) {
-            return others.isEmpty() ? new BlockJob.Merge() : new BlockJob.DropDuplicates(others);
+            return others.isEmpty() && !rewrite.getDropDuplicates()
+                    ? new BlockJob.Merge()
+                    : new BlockJob.DropDuplicates(others);
         }
         return rewrite.getCountOnly()
                 ? new BlockJob.Search(traces, others)

@@ -68,6 +68,7 @@ final class ActiveScheduler {
     private final FinishedJobs finished;
     private final Committer committer;
     private final MergeQueue merges;
+    private final BlockListRefresh refresh;
     private final IndexScheduler indexes;
     private final RedactionQueue redactions;
     private final long since;
@@ -96,6 +97,7 @@ final class ActiveScheduler {
         this.stateStore = stateStore;
         this.context = context;
         this.finished = finished;
+        this.refresh = refresh;
         this.expired = new ExpiredBlocks(stateStore, context, jobLock);
         this.committer = new Committer(stateStore, context, expired);
         this.holds = new RetentionHolds(stateStore, context);
@@ -591,6 +593,9 @@ final class ActiveScheduler {
                 context.metrics()
                         .outstanding(tenant, merges.mergeable(tenant, stateStore.state()).size());
             }
+        }
+        if (merges.deduplication().settle(refresh)) {
+            merges.changed();
         }
     }
 

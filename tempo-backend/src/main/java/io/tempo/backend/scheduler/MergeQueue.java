@@ -324,7 +324,7 @@ final class MergeQueue {
         return merges;
     }
 
-    /** Blocks that may share spans of Tempo 2 are merged only after these are removed. */
+    /** Blocks that may share spans are merged only after the duplicates are removed. */
     private List<BlockMeta> mergeable(TenantId tenant, List<BlockMeta> blocks) {
         Set<UUID> apart = new HashSet<>(keptApart);
         for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {

@@ -70,7 +70,7 @@ class ManyBlocksTest {
                     meta(
                             UUID.randomUUID(),
                             new BlockLineage(
-                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED),
+                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED, false),
                             1));
             pass(server, TRICKLE);
             mergeMetas(server);
@@ -147,7 +147,7 @@ class ManyBlocksTest {
                     meta(
                             new UUID(7, i),
                             new BlockLineage(
-                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED),
+                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED, false),
                             1);
             world.objects.put(
                     BlockStore.key(TENANT, block.blockId(), BlockStore.DATA), new byte[1]);

@@ -57,6 +57,8 @@ public final class SpanBatch {
     /** Null until it is asked for. */
     private volatile Fingerprint fingerprint;
 
+    private volatile boolean isPossibleDuplicate;
+
     SpanBatch(byte[] body, int requestOffset, int wireBytes) {
         this.body = body;
         this.requestOffset = requestOffset;
@@ -93,6 +95,16 @@ public final class SpanBatch {
             fingerprint = Fingerprint.of(body, requestOffset, wireBytes);
         }
         return fingerprint;
+    }
+
+    /** Notes that another replica may store these spans too. Call it before storing them. */
+    public void markPossibleDuplicate() {
+        isPossibleDuplicate = true;
+    }
+
+    /** See {@link #markPossibleDuplicate}. */
+    public boolean isPossibleDuplicate() {
+        return isPossibleDuplicate;
     }
 
     /** Spans that are right. */

@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Optional;
@@ -22,8 +23,8 @@ import java.util.regex.Pattern;
 
 /**
  * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
- * address}, {@code log}, {@code version}, {@code protocol} and {@code heartbeat}, a counter;
- * unknown fields are ignored. Thread-safe.
+ * address}, {@code log}, {@code version}, {@code protocol}, {@code unstoredMillis} and {@code
+ * heartbeat}, a counter; unknown fields are ignored. Thread-safe.
  */
 record MemberObjects(ObjectStore store) {
 
@@ -36,8 +37,16 @@ record MemberObjects(ObjectStore store) {
             Pattern.compile(
                     Pattern.quote(PREFIX) + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.json");
 
-    /** The content of an object; {@code count} changes with each renewal. */
-    record Heartbeat(Member member, long count) {}
+    /** For members of release 0.13, which keep the spans of quiet tenants for 15 minutes. */
+    private static final Duration ASSUMED_UNSTORED = Duration.ofMinutes(20);
+
+    /**
+     * The content of an object.
+     *
+     * @param count changes with each renewal
+     * @param unstored see {@link PeerStore#unstoredAge}
+     */
+    record Heartbeat(Member member, long count, Duration unstored) {}
 
     Set<UUID> list() throws IOException {
         Set<UUID> ids = new LinkedHashSet<>();
@@ -73,7 +82,10 @@ record MemberObjects(ObjectStore store) {
                                 ? PeersConfig.Log.LOCAL
                                 : PeersConfig.Log.BUCKET,
                         json.path("version").asText(""));
-        return Optional.of(new Heartbeat(member, json.path("heartbeat").asLong()));
+        long unstored = json.path("unstoredMillis").asLong(ASSUMED_UNSTORED.toMillis());
+        return Optional.of(
+                new Heartbeat(
+                        member, json.path("heartbeat").asLong(), Duration.ofMillis(unstored)));
     }
 
     private static JsonNode parse(byte[] content) {
@@ -94,6 +106,7 @@ record MemberObjects(ObjectStore store) {
                         .put("log", member.log().name().toLowerCase(Locale.ROOT))
                         .put("version", member.version())
                         .put("protocol", PROTOCOL)
+                        .put("unstoredMillis", heartbeat.unstored().toMillis())
                         .put("heartbeat", heartbeat.count());
         store.put(key(member.id()), Json.MAPPER.writeValueAsBytes(json));
     }

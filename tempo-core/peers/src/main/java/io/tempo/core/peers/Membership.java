@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -57,12 +58,19 @@ final class Membership {
     /** The block list was polled after this read. */
     private long polledAfter;
 
+    /** The members that take spans, and when they last changed. */
+    private List<Member> owners = List.of();
+
+    private long changedNanos;
+
     /**
      * A member as last read.
      *
      * @param goneAt the read that found its object deleted; 0 while it exists
+     * @param writtenAfterNanos the last read that did not find this heartbeat yet, if there was one
      */
-    private record Seen(Heartbeat heartbeat, Duration silence, long goneAt) {}
+    private record Seen(
+            Heartbeat heartbeat, Duration silence, long goneAt, OptionalLong writtenAfterNanos) {}
 
     @FunctionalInterface
     private interface Read {
@@ -78,9 +86,41 @@ final class Membership {
     /** Sets the incarnation of this instance. The previous one becomes an ordinary member. */
     synchronized void become(Member next) {
         if (self != null) {
-            members.putIfAbsent(self.id(), new Seen(new Heartbeat(self, 0), Duration.ZERO, 0));
+            members.putIfAbsent(
+                    self.id(),
+                    new Seen(
+                            new Heartbeat(self, 0, Duration.ZERO),
+                            Duration.ZERO,
+                            0,
+                            OptionalLong.empty()));
         }
         self = next;
+        noteChange();
+    }
+
+    /** Records that the owners of traces have changed, here or for other members. */
+    synchronized void noteChange() {
+        changedNanos = times.now();
+    }
+
+    /** Whether the owners of traces are known to have been the same for some time. */
+    synchronized boolean isStableFor(Duration time) {
+        return !isOutdated() && times.hasPassed(time, changedNanos);
+    }
+
+    /** As {@link Peer#areAllStored}. A missing member holds this up until it is removed. */
+    synchronized boolean areAllStored(Duration age) {
+        return !isOutdated()
+                && members.values().stream()
+                        .allMatch(seen -> seen.goneAt > 0 || hasStored(seen, age));
+    }
+
+    private boolean hasStored(Seen seen, Duration age) {
+        return seen.writtenAfterNanos.isPresent()
+                && Duration.ofNanos(times.now() - seen.writtenAfterNanos.getAsLong())
+                                .plus(seen.heartbeat.unstored())
+                                .compareTo(age)
+                        <= 0;
     }
 
     /** Whether the last read found the object of a member. */
@@ -124,6 +164,7 @@ final class Membership {
         // A long gap counts as a short one: the store may have been down for everyone, or be slow.
         Duration observed =
                 Duration.ofNanos(Math.min(began - readNanos, times.outdated().toNanos()));
+        long lastReadNanos = readNanos;
         reads++;
         readNanos = began;
         if (afterGap) {
@@ -132,13 +173,18 @@ final class Membership {
         }
         found.forEach((id, heartbeat) -> {
             if (heartbeat.isPresent()) {
-                members.put(id, present(members.get(id), heartbeat.get(), observed));
+                members.put(id, present(members.get(id), heartbeat.get(), observed, lastReadNanos));
             } else if (members.computeIfPresent(id, (_, seen) -> gone(seen)) == null) {
                 // A member that was never read may have stored blocks.
                 pollWanted = reads;
             }
         });
         applyLease();
+        List<Member> active = snapshot().active();
+        if (!active.equals(owners)) {
+            owners = active;
+            noteChange();
+        }
     }
 
     private void applyLease() {
@@ -158,15 +204,19 @@ final class Membership {
                 .formatted(name);
     }
 
-    private Seen present(Seen before, Heartbeat now, Duration observed) {
+    private Seen present(Seen before, Heartbeat now, Duration observed, long lastReadNanos) {
         Member member = now.member();
         if (before == null || before.goneAt > 0 || !before.heartbeat.equals(now)) {
             if ((before == null || isMissing(before)) && !member.equals(self)) {
                 LOG.info("{} {}", member, before == null ? "is a member" : "is back");
             }
-            return new Seen(now, Duration.ZERO, 0);
+            return new Seen(
+                    now,
+                    Duration.ZERO,
+                    0,
+                    before == null ? OptionalLong.empty() : OptionalLong.of(lastReadNanos));
         }
-        Seen after = new Seen(now, before.silence.plus(observed), 0);
+        Seen after = new Seen(now, before.silence.plus(observed), 0, before.writtenAfterNanos);
         if (isMissing(after) && !isMissing(before) && !member.equals(self)) {
             LOG.warn(
                     "{} is missing: no heartbeat for {} s; check that replica and its access to"
@@ -182,7 +232,9 @@ final class Membership {
     }
 
     private Seen gone(Seen seen) {
-        return seen.goneAt > 0 ? seen : new Seen(seen.heartbeat, seen.silence, reads);
+        return seen.goneAt > 0
+                ? seen
+                : new Seen(seen.heartbeat, seen.silence, reads, seen.writtenAfterNanos);
     }
 
     private boolean isMissing(Seen seen) {

@@ -66,6 +66,17 @@ public final class Peer {
 
     private volatile boolean hasLeftovers = true;
 
+    /** Whether the log of an earlier incarnation, with the requests in it, awaits its takeover. */
+    private volatile boolean awaitsPredecessor;
+
+    private volatile long firstHeartbeatNanos;
+
+    /** The members at the last {@link #restoreRequests}; null before that of this incarnation. */
+    private Set<UUID> restoredAmong;
+
+    /** Guards {@link #restoredAmong}. */
+    private final Object restoring = new Object();
+
     // For the thread of takeovers.
     private long pingedNanos;
     private long sweptNanos;
@@ -73,7 +84,6 @@ public final class Peer {
     // Guarded by this.
     private final Set<UUID> informed = new HashSet<>();
     private long heartbeats;
-    private long firstHeartbeatNanos;
     private boolean left;
 
     /**
@@ -139,7 +149,9 @@ public final class Peer {
             return Optional.of("the instance is stopping");
         }
         if (announced) {
-            return Optional.empty();
+            return awaitsPredecessor && !times.hasPassed(times.outdated(), firstHeartbeatNanos)
+                    ? Optional.of("the instance is recovering the log of its predecessor")
+                    : Optional.empty();
         }
         return rival.map(Peer::describeRival)
                 .or(() -> Optional.of("the instance is not yet known to all other instances"));
@@ -170,6 +182,9 @@ public final class Peer {
         self = next;
         heartbeats = 0;
         informed.clear();
+        synchronized (restoring) {
+            restoredAmong = null;
+        }
     }
 
     /**
@@ -213,7 +228,45 @@ public final class Peer {
             // fail too. It would keep them, and the client's retry would store them here again.
             throw logFailure(e);
         }
+        if (mayBeStoredElsewhere(batch)) {
+            batch.markPossibleDuplicate();
+        }
         return sink.push(tenant, batch);
+    }
+
+    /**
+     * Whether another attempt of a request may have reached, or may yet reach, another member. Of
+     * two copies, at least one is either away from its owner or follows a change of owners.
+     */
+    private boolean mayBeStoredElsewhere(SpanBatch batch) {
+        return isPresumedGone()
+                || !membership.isStableFor(RecentRequests.REMEMBERED.plus(times.outdated()))
+                || !Rendezvous.ownsAll(self, membership().active(), batch);
+    }
+
+    /** Whether the others may have owned this member's traces for longer than they doubt it. */
+    private boolean isPresumedGone() {
+        return times.hasPassed(RecentRequests.REMEMBERED, lastHeartbeatNanos);
+    }
+
+    /** Restores the requests of former members, at first and whenever a member has gone. */
+    private void restoreRequests() throws IOException {
+        synchronized (restoring) {
+            Set<UUID> members = memberIds();
+            if (restoredAmong == null || !members.containsAll(restoredAmong)) {
+                store.restoreRequests(members, requests);
+            }
+            restoredAmong = members;
+        }
+    }
+
+    private Set<UUID> memberIds() {
+        return membership().members().stream().map(Member::id).collect(Collectors.toSet());
+    }
+
+    /** Whether the spans that any member received longer ago than this are known to be stored. */
+    public boolean areAllStored(Duration age) {
+        return membership.areAllStored(age);
     }
 
     private static IngestBackpressureException logFailure(IOException cause) {
@@ -258,6 +311,10 @@ public final class Peer {
         }
         membership.refresh();
         if (!announced) {
+            awaitsPredecessor =
+                    others().stream()
+                            .anyMatch(m -> isPredecessor(m) && m.log() == PeersConfig.Log.BUCKET);
+            restoreRequests();
             announce();
         } else if (overdue) {
             inform(others());
@@ -281,7 +338,10 @@ public final class Peer {
 
     private void renew() throws IOException {
         long began = times.now();
-        objects.write(new Heartbeat(self, heartbeats + 1));
+        objects.write(new Heartbeat(self, heartbeats + 1, store.unstoredAge()));
+        if (isPresumedGone()) {
+            membership.noteChange();
+        }
         if (heartbeats++ == 0) {
             firstHeartbeatNanos = times.now();
         }
@@ -306,7 +366,7 @@ public final class Peer {
         }
         for (Member other : others) {
             // A predecessor's host may be gone, and a call to it would hang.
-            if (other.name().equals(self.name()) || other.address().equals(self.address())) {
+            if (isPredecessor(other)) {
                 informed.add(other.id());
             }
         }
@@ -314,6 +374,10 @@ public final class Peer {
         announced =
                 others.stream().allMatch(other -> informed.contains(other.id()))
                         || times.hasPassed(times.outdated(), firstHeartbeatNanos);
+    }
+
+    private boolean isPredecessor(Member other) {
+        return other.name().equals(self.name()) || other.address().equals(self.address());
     }
 
     private List<Member> others() {
@@ -359,9 +423,13 @@ public final class Peer {
             probes.pingAll(self, others());
         }
         takeovers.run(self, announced, membership(), this::remove);
-        Set<UUID> members =
-                membership().members().stream().map(Member::id).collect(Collectors.toSet());
+        Set<UUID> members = memberIds();
         store.retainTakeovers(members);
+        if (announced) {
+            restoreRequests();
+            // Also after a failed takeover: refusing spans would be worse than storing them twice.
+            awaitsPredecessor = false;
+        }
         if (hasLeftovers || times.hasPassed(times.removal(), sweptNanos)) {
             hasLeftovers = false;
             sweptNanos = times.now();

@@ -3,6 +3,7 @@ package io.tempo.core.peers;
 import io.tempo.core.ingest.RecentRequests;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -17,6 +18,16 @@ public interface PeerStore {
      * @param requests learns which requests a log on the local disk has kept
      */
     void begin(UUID incarnation, RecentRequests requests) throws IOException;
+
+    /**
+     * Restores the recent requests of former members, as far as their spans are stored.
+     *
+     * @param members the incarnations that are running, or may still have to be taken over
+     */
+    void restoreRequests(Set<UUID> members, RecentRequests requests) throws IOException;
+
+    /** No span that is in no stored block yet has arrived longer ago than this. */
+    Duration unstoredAge();
 
     /** Whether this incarnation is known to be taken over, so that it can store nothing more. */
     boolean isFenced();
@@ -44,7 +55,10 @@ public interface PeerStore {
      */
     void proveLog() throws IOException;
 
-    /** Deletes the part of the log in the bucket whose spans are in stored blocks. */
+    /**
+     * Deletes the part of the log in the bucket whose spans are in stored blocks, and expired lists
+     * of requests.
+     */
     void trimLog() throws IOException;
 
     /**

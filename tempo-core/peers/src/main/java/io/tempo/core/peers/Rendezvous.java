@@ -1,6 +1,9 @@
 package io.tempo.core.peers;
 
+import io.tempo.core.otlp.SpanBatch;
+
 import java.util.BitSet;
+import java.util.List;
 
 /**
  * Rendezvous hashing (Thaler and Ravishankar, 1998): an item belongs to the member with the highest
@@ -18,6 +21,25 @@ public final class Rendezvous {
     /** Returns the key of a member with this name. */
     public static long key(String name) {
         return mix(name.hashCode());
+    }
+
+    /** The item that stands for the trace of a span. */
+    static long trace(SpanBatch batch, int span) {
+        return batch.traceIdHigh(span) * 0x9e3779b97f4a7c15L + batch.traceIdLow(span);
+    }
+
+    /** Whether one of some members owns all traces of a batch. */
+    static boolean ownsAll(Member member, List<Member> members, SpanBatch batch) {
+        long[] keys = members.stream().mapToLong(Rendezvous::key).toArray();
+        int own = members.indexOf(member);
+        BitSet none = new BitSet();
+        for (int span = 0; span < batch.spanCount(); span++) {
+            long trace = trace(batch, span);
+            if ((span == 0 || trace != trace(batch, span - 1)) && owner(trace, keys, none) != own) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The index of the key that owns an item; -1 if all are excluded. */

@@ -27,7 +27,8 @@ import java.util.stream.IntStream;
  * {@link Rendezvous} hashing. If the owner certainly has not stored a part, the next member in the
  * order of each trace gets it. If the owner is stalled and this instance is not, this one stores
  * the part. If the outcome is unknown, the request fails and the client retries. Parts are never
- * merged, so a retry has the same parts, which their owners recognise.
+ * merged, so a retry has the same parts, which their owners recognise. A member that stores
+ * another's part marks it as a possible duplicate.
  *
  * <p>Routing only serves locality: queries and compaction join the fragments of a trace wherever
  * they are. Cost: one hash per member for each run of spans of a trace, one copy of the spans, and
@@ -123,7 +124,7 @@ public final class TraceRouter implements SpanSink {
             int owner = -1;
             for (int s = 0; s < partOfSpan.length; s++) {
                 if (partOfSpan[s] == number) {
-                    long trace = batch.traceIdHigh(s) * 0x9e3779b97f4a7c15L + batch.traceIdLow(s);
+                    long trace = Rendezvous.trace(batch, s);
                     if (owner < 0 || trace != lastTrace) {
                         owner = Rendezvous.owner(trace, keys, tried);
                         lastTrace = trace;

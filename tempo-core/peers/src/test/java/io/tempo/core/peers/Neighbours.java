@@ -82,7 +82,8 @@ final class Neighbours implements PeerCalls {
     }
 
     void beat(Member member, long count) throws IOException {
-        new MemberObjects(backend.objects()).write(new MemberObjects.Heartbeat(member, count));
+        new MemberObjects(backend.objects())
+                .write(new MemberObjects.Heartbeat(member, count, Duration.ZERO));
     }
 
     @Override

@@ -214,6 +214,14 @@ class TraceRouterTest {
         public void begin(UUID incarnation, RecentRequests requests) {}
 
         @Override
+        public void restoreRequests(Set<UUID> members, RecentRequests requests) {}
+
+        @Override
+        public Duration unstoredAge() {
+            return Duration.ZERO;
+        }
+
+        @Override
         public boolean isFenced() {
             return false;
         }

@@ -91,8 +91,7 @@ public final class RecentRequests {
     }
 
     /**
-     * Remembers spans that an earlier process has stored. Call it before the first push, with older
-     * requests first.
+     * Remembers spans that another process has stored. Pass older requests first.
      *
      * @param age of the request; negative if the clock was set back
      */
@@ -104,7 +103,7 @@ public final class RecentRequests {
         long began = nanoTime.getAsLong() - (age.isNegative() ? 0 : age.toNanos());
         var stored = CompletableFuture.completedFuture(Optional.of(PushResult.ALL_STORED));
         Attempt other = add(key, new Attempt(began, stored, part, true));
-        if (other != null) {
+        if (other != null && other.isRestored) {
             attempts.put(key, new Attempt(other.beganNanos, stored, part.union(other.part), true));
         }
     }
@@ -155,6 +154,8 @@ public final class RecentRequests {
                         || attempts.firstEntry().getValue().beganNanos - oldest < 0)) {
             attempts.pollFirstEntry();
         }
+        // Requests that were restored late are behind newer ones.
+        attempts.computeIfPresent(key, (_, first) -> first.beganNanos - oldest < 0 ? null : first);
         return attempts.putIfAbsent(key, attempt);
     }
 

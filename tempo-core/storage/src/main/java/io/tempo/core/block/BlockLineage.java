@@ -20,6 +20,7 @@ import java.util.UUID;
  * @param replaces the inputs, and the blocks that these replaced
  * @param retentionApplied that of the inputs if all have the same, else empty
  * @param origin the least certain of the inputs' origins
+ * @param hasPossibleDuplicates whether an input has
  */
 public record BlockLineage(
         Instant start,
@@ -29,7 +30,8 @@ public record BlockLineage(
         int replicationFactor,
         List<UUID> replaces,
         String retentionApplied,
-        BlockOrigin origin) {
+        BlockOrigin origin,
+        boolean hasPossibleDuplicates) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -65,16 +67,25 @@ public record BlockLineage(
                 factor,
                 new ArrayList<>(replaces),
                 applied.size() == 1 ? applied.getFirst() : "",
-                Collections.max(inputs.stream().map(BlockOrigin::of).toList()));
+                Collections.max(inputs.stream().map(BlockOrigin::of).toList()),
+                inputs.stream().anyMatch(BlockMeta::hasPossibleDuplicates));
     }
 
     /** The same for a merge that drops the expired traces of all inputs. */
     public BlockLineage withRetentionApplied(String rules) {
         return new BlockLineage(
-                start, end, latestStartNanos, level, replicationFactor, replaces, rules, origin);
+                start,
+                end,
+                latestStartNanos,
+                level,
+                replicationFactor,
+                replaces,
+                rules,
+                origin,
+                hasPossibleDuplicates);
     }
 
-    /** The same for a rewrite that drops all spans which deduplicated blocks have. */
+    /** The same for a rewrite that drops all spans which the originals of its input have. */
     public BlockLineage asDeduplicated() {
         return new BlockLineage(
                 start,
@@ -84,6 +95,7 @@ public record BlockLineage(
                 replicationFactor,
                 replaces,
                 retentionApplied,
-                BlockOrigin.DEDUPLICATED);
+                origin == BlockOrigin.UNKNOWN ? BlockOrigin.DEDUPLICATED : origin,
+                false);
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.core.block;
 import static java.util.Objects.requireNonNull;
 
 import com.github.benmanes.caffeine.cache.Interner;
+
 import io.tempo.core.model.HashRange;
 
 import java.time.Instant;
@@ -26,8 +27,8 @@ import java.util.UUID;
  * @param dedicatedColumns attributes with columns of their own, in slot order
  * @param replicationFactor 1; 0 in the blocks of Tempo 2's ingesters, also after a merge
  * @param replaces blocks whose content is in this one, or was left out of it on purpose: whoever
- *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
- *     write any
+ *     finds both reads this one only. Those that are long gone may be missing; Tempo does not write
+ *     any
  * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
  * @param latestStartNanos when the last trace starts, in unix nanoseconds, if that is after {@code
  *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6
@@ -36,6 +37,8 @@ import java.util.UUID;
  * @param retentionApplied names the rules of {@code trace_retention} whose traces were dropped from
  *     it; empty if none were, or if that is not known
  * @param recordedOrigin as a rewrite has recorded it; see {@link BlockOrigin#of}
+ * @param hasPossibleDuplicates whether a retry may have stored some of its spans on another replica
+ *     too. Only one of the two copies need be marked; a rewrite that removes duplicates clears it
  */
 public record BlockMeta(
         String format,
@@ -56,7 +59,8 @@ public record BlockMeta(
         long latestStartNanos,
         HashRange hashRange,
         String retentionApplied,
-        BlockOrigin recordedOrigin) {
+        BlockOrigin recordedOrigin,
+        boolean hasPossibleDuplicates) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -116,7 +120,8 @@ public record BlockMeta(
                 latestStartNanos,
                 hashRange,
                 "",
-                BlockOrigin.UNKNOWN);
+                BlockOrigin.UNKNOWN,
+                false);
     }
 
     /** A block that takes the place of no others. */
@@ -233,6 +238,7 @@ public record BlockMeta(
                 latestStartNanos,
                 range,
                 retentionApplied,
-                recordedOrigin);
+                recordedOrigin,
+                hasPossibleDuplicates);
     }
 }

@@ -73,6 +73,9 @@ public final class BlockMetaJson {
         if (meta.recordedOrigin() != BlockOrigin.UNKNOWN) {
             node.put("origin", meta.recordedOrigin().text());
         }
+        if (meta.hasPossibleDuplicates()) {
+            node.put("possibleDuplicates", true);
+        }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
             meta.replaces().forEach(id -> replaces.add(id.toString()));
@@ -145,7 +148,8 @@ public final class BlockMetaJson {
                 number(node, "latestStartNanos", Long.MAX_VALUE),
                 HashRange.ofText(node.path("hashRange").asText()),
                 node.path("retentionApplied").asText(""),
-                BlockOrigin.ofText(node.path("origin").asText()));
+                BlockOrigin.ofText(node.path("origin").asText()),
+                node.path("possibleDuplicates").asBoolean());
     }
 
     private static String format(JsonNode node) {

@@ -29,7 +29,8 @@ public final class BlockWriter implements AutoCloseable {
 
     static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
-    private static final RateLimitedLogger CLOCK_WARNINGS = new RateLimitedLogger(BlockWriter.class);
+    private static final RateLimitedLogger CLOCK_WARNINGS =
+            new RateLimitedLogger(BlockWriter.class);
 
     private static final long NANOS = 1_000_000_000;
 
@@ -43,6 +44,7 @@ public final class BlockWriter implements AutoCloseable {
     private BlockMeta meta;
     private boolean published;
     private boolean mayHaveLogRecords;
+    private boolean hasPossibleDuplicates;
 
     /**
      * Begins a block.
@@ -156,6 +158,11 @@ public final class BlockWriter implements AutoCloseable {
         mayHaveLogRecords = true;
     }
 
+    /** Sets {@link BlockMeta#hasPossibleDuplicates} for a block of received spans. */
+    public void notePossibleDuplicates() {
+        hasPossibleDuplicates = true;
+    }
+
     /**
      * Ends the block's contents and makes them safe; nothing can be added afterwards.
      *
@@ -236,9 +243,10 @@ public final class BlockWriter implements AutoCloseable {
         if (startsAfterEnd && lineage == null && end.equals(spec.latest())) {
             CLOCK_WARNINGS.warn(
                     spec.tenantId(),
-                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly after their arrival:"
-                            + " this machine's clock is behind, or a sender's is ahead. Queries find them only if the"
-                            + " range includes their arrival, and retention counts from it",
+                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly"
+                        + " after their arrival: this machine's clock is behind, or a sender's is"
+                        + " ahead. Queries find them only if the range includes their arrival, and"
+                        + " retention counts from it",
                     spec.tenantId(),
                     Instant.EPOCH.plusNanos(latestStart),
                     end);
@@ -262,7 +270,8 @@ public final class BlockWriter implements AutoCloseable {
                 lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0,
                 written.hashRange(spec.tenantId()),
                 lineage == null ? "" : lineage.retentionApplied(),
-                lineage == null ? BlockOrigin.UNKNOWN : lineage.origin());
+                lineage == null ? BlockOrigin.UNKNOWN : lineage.origin(),
+                lineage == null ? hasPossibleDuplicates : lineage.hasPossibleDuplicates());
     }
 
     private Instant within(long unixNanos) {

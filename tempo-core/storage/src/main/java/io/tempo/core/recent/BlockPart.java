@@ -36,6 +36,11 @@ public record BlockPart(BlockStore store, BlockMeta meta, boolean copied) implem
     }
 
     @Override
+    public boolean hasPossibleDuplicates() {
+        return meta.hasPossibleDuplicates();
+    }
+
+    @Override
     public long startNanos() {
         return meta().startNanos();
     }

@@ -14,6 +14,11 @@ public sealed interface RecentPart permits LivePart, BlockPart {
     /** End of the latest span, in unix nanoseconds, or later. */
     long endNanos();
 
+    /** See {@link io.tempo.core.block.BlockMeta#hasPossibleDuplicates}. */
+    default boolean hasPossibleDuplicates() {
+        return false;
+    }
+
     /**
      * What to read for this part; it cannot be evicted, so hold it only while reading. In place of
      * spans that were evicted, this is their segment as it is now, or its block.

@@ -69,10 +69,10 @@ public final class DiagnosisQueries {
     }
 
     /**
-     * The warning for a result that joins no traces, if Tempo 2 may have stored spans of its time
-     * range, in unix nanoseconds, twice.
+     * The warning for a result that joins no traces, if spans of its time range, in unix
+     * nanoseconds, may be stored twice.
      */
-    public Optional<String> duplicatesWarning(Bounds times) {
+    public Optional<String> duplicatesWarning(Bounds times) throws InterruptedException {
         return session.duplicatesWarning(times);
     }
 

@@ -102,7 +102,10 @@ final class SeriesMerger implements Merger {
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
-        List<Sources> duplicates = task.needsWholeTraces() ? List.of() : withDuplicates();
+        Bounds times = new Bounds(task.startNanos(), task.endNanos());
+        List<Sources> duplicates =
+                task.needsWholeTraces() ? List.of() : DuplicateSources.find(session, times);
+        boolean knewOfRecent = DuplicateSources.areRecentMarked(session);
         TraceQlPlan plan =
                 session.planning()
                         .decide(
@@ -112,8 +115,6 @@ final class SeriesMerger implements Merger {
         if (plan.coverage() instanceof ScanSample drawn) {
             sample = Optional.of(drawn);
             drawn.warning().ifPresent(warningsOfSample::add);
-            session.duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
-                    .ifPresent(warningsOfSample::add);
         }
         if (plan.join() != JoinStrategy.Simple.NONE) {
             List<Sources> joined =
@@ -128,6 +129,17 @@ final class SeriesMerger implements Merger {
         }
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
+        if (sample.isPresent()) {
+            session.duplicatesWarning(times).ifPresent(warningsOfSample::add);
+        } else if (!task.needsWholeTraces()
+                && !knewOfRecent
+                && DuplicateSources.areRecentMarked(session)
+                && DuplicateSources.includeRecent(DuplicateSources.find(session, times))) {
+            // Asking the replicas beforehand would slow down every query of a healthy cluster.
+            session.ranAgain("replicas may have stored recent spans twice");
+            all = task.plan().empty(session::hold);
+            return count(partial);
+        }
         if (mayRepeat && sample.isEmpty() && all.rareSides() != 0) {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
@@ -158,14 +170,6 @@ final class SeriesMerger implements Merger {
             answered.addAll(blocks.answered());
         }
         return answered::contains;
-    }
-
-    /** The blocks in which Tempo 2 may have stored a span twice. A join keeps it once. */
-    private List<Sources> withDuplicates() {
-        return session.sources().stream()
-                .map(all -> all.onlyDuplicates(task.startNanos(), task.endNanos()))
-                .filter(some -> !some.blocks().isEmpty())
-                .toList();
     }
 
     /**

@@ -32,6 +32,9 @@ public record JobWork(
     /** The step of a row group that was read from an index. */
     public static final String FLAT_TABLE = "answered from the flat table";
 
+    /** The step of a job on a replica whose recent spans another replica may have too. */
+    public static final String POSSIBLE_DUPLICATES = "met recent spans that may be stored twice";
+
     /** Nothing done. */
     public static final JobWork NONE = new JobWork(0, 0, 0, 0, 0, List.of());
 
@@ -91,6 +94,4 @@ public record JobWork(
     public int flatTables() {
         return steps.getOrDefault(FLAT_TABLE, 0);
     }
-
-    
 }

@@ -90,7 +90,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
      * Plans a metrics query.
      *
      * @param scans what rollups and indexes have left, newest first
-     * @param hasDuplicates whether Tempo 2 may have stored spans of the range twice
+     * @param hasDuplicates whether spans of the range may be stored twice
      */
     public TraceQlPlan metrics(SeriesTask task, List<PlannedJob> scans, boolean hasDuplicates)
             throws MissingStatistics {

@@ -53,6 +53,9 @@ final class RedundantBlocks {
         long bytesLeft = ReadBudget.DUPLICATE_BYTES;
         int blocksLeft = ReadBudget.DUPLICATE_BLOCKS;
         for (PossibleDuplicate candidate : blocks.possibleDuplicates()) {
+            if (candidate.block().hasPossibleDuplicates()) {
+                continue; // Replicas repeat only a few requests of a block.
+            }
             bytesLeft -= candidate.size();
             blocksLeft -= 1 + candidate.originals().size();
             if (bytesLeft < 0 || blocksLeft < 0) {

@@ -1,6 +1,7 @@
 package io.tempo.querier.sources;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -13,6 +14,7 @@ import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -59,7 +61,8 @@ public record Sources(
     }
 
     /** What there is now. */
-    public static Sources open(TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
+    public static Sources open(
+            TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
         return switch (recent) {
             case RecentSource.InProcess local -> openHere(tenant, local, blocks);
             case RecentSource.Peers peers -> {
@@ -139,23 +142,45 @@ public record Sources(
     }
 
     /**
-     * Only the blocks that may have spans of a time range twice, because Tempo 2 wrote them. Times
-     * are in unix nanoseconds.
+     * Only the sources that may have spans of a time range twice; see {@link PossibleDuplicate}.
+     * Times are in unix nanoseconds.
+     *
+     * @param ofReplicas the times of the replicas' recent spans; empty if none are in the range
+     * @param areRecentMarked whether some of those spans are marked as possible duplicates
      */
-    public Sources onlyDuplicates(long fromNanos, long toNanos) {
+    public Sources onlyDuplicates(
+            long fromNanos, long toNanos, Optional<Bounds> ofReplicas, boolean areRecentMarked) {
         List<PossibleDuplicate> candidates = listed().possibleDuplicates();
         Set<BlockMeta> found = new LinkedHashSet<>();
         Set<BlockMeta> read = candidates.isEmpty() ? Set.of() : new HashSet<>(blocks);
         for (PossibleDuplicate candidate : candidates) {
-            if (candidate.block().overlaps(fromNanos, toNanos) && read.contains(candidate.block())) {
+            if (candidate.block().overlaps(fromNanos, toNanos)
+                    && read.contains(candidate.block())
+                    && candidate.originals().stream().anyMatch(read::contains)) {
                 candidate.blocks().stream().filter(read::contains).forEach(found::add);
             }
         }
-        return only(List.of(), List.of(), List.copyOf(found));
+        if (ofReplicas.isEmpty()) {
+            return only(List.of(), List.of(), List.copyOf(found));
+        }
+        Bounds times = ofReplicas.get();
+        long earliest = PossibleDuplicate.earliestEnd(times.min(), Math.min(times.max(), toNanos));
+        List<BlockMeta> near =
+                blocks.stream()
+                        .filter(block -> areRecentMarked || block.hasPossibleDuplicates())
+                        .filter(block -> block.overlaps(fromNanos, toNanos))
+                        .filter(block -> block.overlaps(earliest, times.max()))
+                        .toList();
+        found.addAll(near);
+        return only(
+                List.of(),
+                areRecentMarked || !near.isEmpty() ? partitions : List.of(),
+                List.copyOf(found));
     }
 
     /** Some of the sources; they are readable as long as these are open. */
-    public Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
+    public Sources only(
+            List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
         return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 

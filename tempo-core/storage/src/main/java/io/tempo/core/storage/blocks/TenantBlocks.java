@@ -104,7 +104,9 @@ public final class TenantBlocks {
         return found;
     }
 
-    /** The live blocks in which Tempo 2 may have stored spans a second time, newest first. */
+    /**
+     * The live blocks that may have a second copy of spans; see {@link PossibleDuplicate#among}.
+     */
     public List<PossibleDuplicate> possibleDuplicates() {
         List<PossibleDuplicate> found = possibleDuplicates;
         if (found == null) {

@@ -182,7 +182,8 @@ class TenantIndexProperties {
                 random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE),
                 random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)),
                 random.nextBoolean() ? "" : "%016x:01".formatted(random.nextLong()),
-                BlockOrigin.values()[random.nextInt(BlockOrigin.values().length)]);
+                BlockOrigin.values()[random.nextInt(BlockOrigin.values().length)],
+                random.nextInt(4) == 0);
     }
 
     private static Instant time(Random random) {
