@@ -85,6 +85,7 @@ enum Event {
     ADD_OR_REMOVE_REPLICA(3, model -> model.replicas.addOrRemove(), REPLICAS, BUCKET_LOG),
     FAIL_REPLICA(3, model -> model.replicas.fail(), REPLICAS, BUCKET_LOG),
     PAUSE_REPLICA(2, model -> model.replicas.pause(), REPLICAS, BUCKET_LOG),
+    RETRY_AT_NEW_OWNER(2, model -> model.replicas.retryAtNewOwner(), REPLICAS, BUCKET_LOG),
     CUT_OFF_REPLICA(2, model -> model.replicas.cutOff(), REPLICAS, BUCKET_LOG),
     STALL_BUCKET(4, model -> model.replicas.stallBucket(), BUCKET_LOG),
 

@@ -138,6 +138,7 @@ class LifecycleModelTest {
                 "BUCKET_LOG,3,STALL_BUCKET:2,PAUSE_REPLICA,CUT_OFF_REPLICA,KILL,CHECK_AT_REST",
                 REFUSED_REQUESTS,
                 LOG_TAKEOVER);
+        check("BUCKET_LOG,4096,RETRY_AT_NEW_OWNER:1", Mechanism.RETRY_STORED_TWICE);
         check(
                 "MICROSERVICES,3,CHANGE_PARTITIONS,REBALANCE,CHANGE_BROKER_VERSION,PAUSE_SCHEDULER,"
                         + "PAUSE_LIVE_STORE,PAUSE_BLOCK_BUILDER:1,CHECK_AT_REST",
@@ -296,6 +297,15 @@ class LifecycleModelTest {
         check("MONOLITHIC,1,PUSH:1,KILL,RETRY:1,QUERY:1", RETRY_AFTER_RESTART);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"REPLICAS,4096", "BUCKET_LOG,4096"})
+    @FullSuite
+    void retryThatAnotherReplicaStoresCountsOnce(String start) throws IOException {
+        check(
+                start + ",RETRY_AT_NEW_OWNER:1,RETRY_AT_NEW_OWNER:2,CHECK_AT_REST",
+                Mechanism.RETRY_STORED_TWICE);
+    }
+
     @Test
     void retryOfRedactedRequestRestoresNoSpans() throws IOException {
         check(
@@ -308,7 +318,7 @@ class LifecycleModelTest {
     @FullSuite
     void retryAfterClearingSomeTracesRestoresNoSpans() throws IOException {
         check(
-                "MONOLITHIC,4096,PUSH:1,CLEAR:2,RETRY:1,RETRY:2,RETRY:3,QUERY:1",
+                "MONOLITHIC,4096,PUSH:1,PUSH:2,CLEAR:2,RETRY:17,RETRY:123,RETRY:400,RETRY:777,QUERY:1",
                 RETRY_OF_REDACTED_SPANS);
     }
 
@@ -317,7 +327,7 @@ class LifecycleModelTest {
     @FullSuite
     void requestsAreStoredAgainAfterDeletingAll(String mode) throws IOException {
         check(
-                mode + ",4096,SEND_AGAIN_AFTER_DELETING_ALL:1,SEND_AGAIN_AFTER_DELETING_ALL:4096",
+                mode + ",4096,SEND_AGAIN_AFTER_DELETING_ALL:1,SEND_AGAIN_AFTER_DELETING_ALL:7",
                 Mechanism.KILLED_AFTER_DELETION,
                 Mechanism.SENT_AGAIN_AFTER_DELETION);
     }

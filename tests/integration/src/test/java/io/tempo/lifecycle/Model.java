@@ -8,6 +8,7 @@ import io.tempo.simulation.SimulatedProcess;
 import io.tempo.simulation.Simulation;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -281,6 +282,10 @@ final class Model implements AutoCloseable {
     void runUntilRest() {
         senders.sendLateSpansBefore(Instant.MAX);
         flush();
+        if (deployment.mode().hasReplicas() && hasPossibleDuplicates()) {
+            // Their jobs wait for the last retries, which is longer than the quiet time.
+            runFor(Duration.ofMinutes(8));
+        }
         for (int ticks = 0, quiet = 0; quiet < QUIET_TICKS; ticks++) {
             if (ticks == MAX_TICKS_UNTIL_REST) {
                 throw new AssertionError("endless work: workers get jobs without any input");
@@ -289,6 +294,14 @@ final class Model implements AutoCloseable {
             run(1);
             quiet = simulation.jobs() == jobs ? quiet + 1 : 0;
         }
+    }
+
+    private boolean hasPossibleDuplicates() {
+        return keys("").stream()
+                .filter(key -> key.endsWith("/meta.json"))
+                .anyMatch(key ->
+                        new String(read(key), StandardCharsets.UTF_8)
+                                .contains("possibleDuplicates"));
     }
 
     /** Runs for hours or days, and checks on the way that spans expire neither early nor late. */

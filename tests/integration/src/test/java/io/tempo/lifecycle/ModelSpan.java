@@ -53,8 +53,13 @@ final class ModelSpan {
     /** How often Tempo 2 has stored it. Only a result with a warning may count these copies. */
     int copies = 1;
 
-    /** How many further copies retries may have stored, in the cases of {@code docs/peers.md}. */
+    /** How many further copies replicas may have stored of retries. These too need a warning. */
     int repeats;
+
+    /**
+     * Whether the Kafka receiver may repeat it, which can be later than replicas expect a retry.
+     */
+    boolean mayRepeatLate;
 
     ModelSpan(
             ModelTrace trace,

@@ -68,6 +68,33 @@ final class ReplicaEvents {
         model.senders.whileOwnersStall(() -> model.run(2));
     }
 
+    /**
+     * Requests are retried after a replica has joined or left, so that other owners store some
+     * spans again. Queries meet the copies in memory and in blocks.
+     */
+    void retryAtNewOwner() {
+        // Until the last change of members is forgotten, so that only the second copy is marked.
+        model.runFor(Duration.ofMinutes(6));
+        model.deployment.awaitReady(model.random);
+        Runnable retry = model.senders.sendForRetry(TENANT);
+        model.run(model.random.nextInt(2));
+        addOrRemove();
+        model.deployment.awaitReady(model.random);
+        retry.run();
+        for (int i = 0; i < 3; i++) {
+            model.query(TENANT, false).checkSome(4);
+            model.run(2);
+        }
+        model.coverage.addIf(
+                model.oracle.spans(TENANT).stream()
+                        .anyMatch(span ->
+                                span.repeats > 0
+                                        && StorageChecks.blocks(model.storage.holders(), span)
+                                                        .size()
+                                                > 1),
+                Mechanism.RETRY_STORED_TWICE);
+    }
+
     /** One replica cannot reach the bucket. */
     void cutOff() {
         model.senders.push();

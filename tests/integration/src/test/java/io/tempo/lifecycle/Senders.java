@@ -150,6 +150,18 @@ final class Senders {
         attempt(request);
     }
 
+    /**
+     * Sends new requests, which reach different receivers, and returns an action that retries them.
+     */
+    Runnable sendForRetry(String tenant) {
+        List<Request> requests = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            send(newRequests(tenant, 3));
+            requests.add(recent.getLast());
+        }
+        return () -> requests.stream().filter(this::mayRetry).forEach(this::attempt);
+    }
+
     private boolean mayRetry(Request request) {
         return !request.sent.plus(RETRY_WITHIN).isBefore(model.now())
                 // A new process can only tell the age of a request from the wall clock.
@@ -279,7 +291,13 @@ final class Senders {
         stalls++;
         if (ownersMayStall) {
             // The Kafka receiver retries too. The owner and another replica may each keep a copy.
-            model.oracle.spans().filter(s -> s.state == State.QUEUED).forEach(s -> s.repeats += 2);
+            model.oracle
+                    .spans()
+                    .filter(s -> s.state == State.QUEUED)
+                    .forEach(span -> {
+                        span.repeats += 2;
+                        span.mayRepeatLate = true;
+                    });
         }
         fault.run();
         stalls++;
@@ -287,8 +305,8 @@ final class Senders {
     }
 
     /**
-     * Changes whenever {@code docs/peers.md} allows a retry to count twice: "if their owner stalls,
-     * is down or changes between two attempts, or restarts with {@code log: bucket}".
+     * Changes whenever a retry may be stored twice, because its owner stalls, is down or changes.
+     * With the log in the bucket, a replica that returns may have another name.
      */
     private String owners() {
         List<String> names =

@@ -120,7 +120,7 @@ final class VisibleSpans {
     /** The warnings of some responses, of which there must be none at rest. */
     Warnings warningsOf(List<Response> responses) {
         Warnings warnings = Warnings.of(responses);
-        if (all.stream().anyMatch(span -> span.repeats > 0)) {
+        if (all.stream().anyMatch(span -> Warnings.unmarkedRepeats(model, span) > 0)) {
             // The oracle allows these copies anyway, and they stay until their blocks are merged.
             warnings = warnings.withoutRetries();
         }

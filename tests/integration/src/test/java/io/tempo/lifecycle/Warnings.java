@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
  */
 record Warnings(List<String> texts) {
 
-    private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2|were sent twice");
+    private static final Pattern OF_DUPLICATES =
+            Pattern.compile("Tempo 2|were sent twice|may be stored twice");
     private static final Pattern OF_RETRIES = Pattern.compile("of this time were sent twice");
     private static final Pattern OF_TWO_SUCCESSORS =
             Pattern.compile("count twice until blocks [0-9a-f-]{36} and");
@@ -66,7 +67,10 @@ record Warnings(List<String> texts) {
      * blocks that replace the same one both have its spans.
      */
     int mostCopies(Model model, ModelSpan span) {
-        int copies = (mention(OF_DUPLICATES) ? span.copies : 1) + span.repeats;
+        int copies =
+                mention(OF_DUPLICATES)
+                        ? span.copies + span.repeats
+                        : 1 + unmarkedRepeats(model, span);
         boolean isInBoth =
                 mention(OF_TWO_SUCCESSORS)
                         && StorageChecks.blocks(model.storage.holders(), span).stream()
@@ -74,6 +78,15 @@ record Warnings(List<String> texts) {
                                         .count()
                                 > 1;
         return isInBoth ? 2 * copies : copies;
+    }
+
+    /** The retried copies that may count without a warning, as {@code docs/peers.md} says. */
+    static int unmarkedRepeats(Model model, ModelSpan span) {
+        return span.repeats > 0
+                        && (span.mayRepeatLate
+                                || model.oracle.wrongClocks.mayHaveSeparatedCopies(span))
+                ? span.repeats
+                : 0;
     }
 
     /** The spans that the response may lack. */

@@ -55,6 +55,13 @@ final class WrongClocks {
                         || trace.owners.size() > 1);
     }
 
+    /**
+     * Whether replicas may have dated two copies of a span so far apart that nothing compares them.
+     */
+    boolean mayHaveSeparatedCopies(ModelSpan span) {
+        return errors(span).size() > 1;
+    }
+
     private boolean wasSetAt(Instant time) {
         return periods.stream().anyMatch(p -> p.from.equals(time) || p.to.equals(time));
     }
