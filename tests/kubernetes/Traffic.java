@@ -262,7 +262,7 @@ final class Traffic {
         List<String> wrong = new ArrayList<>();
         for (int request = first; request <= last; request++) {
             int spans = counts.getOrDefault(request, 0);
-            // See "Duplicates" in docs/peers.md.
+            // Replicas of 0.13 can count a retry twice; see "Retried pushes" in docs/peers.md.
             boolean mayRepeat = mode.equals("peers") && requests.get(request).retried();
             if (spans < SPANS_PER_REQUEST || (spans > SPANS_PER_REQUEST && !mayRepeat)) {
                 wrong.add("request " + request + " has " + spans + " spans");

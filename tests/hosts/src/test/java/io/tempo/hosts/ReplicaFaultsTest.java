@@ -22,11 +22,8 @@ final class ReplicaFaultsTest {
         cluster.startReplicas();
     }
 
-    /** Pushes that are under way when their replica is lost are stored by another one too. */
     private static Trial trial() throws Exception {
-        return cluster.trial()
-                .lasting(Duration.ofSeconds(100))
-                .mayDouble(5 * Traffic.SPANS_PER_PUSH);
+        return cluster.trial().lasting(Duration.ofSeconds(100));
     }
 
     @Test

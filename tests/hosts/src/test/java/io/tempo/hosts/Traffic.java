@@ -26,7 +26,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
@@ -58,7 +57,6 @@ final class Traffic implements AutoCloseable {
     private final List<Host> frontends;
     private final Instant start = Instant.now();
     private final NavigableMap<Integer, Push> acknowledged = new ConcurrentSkipListMap<>();
-    private final Set<Integer> knownDoubled = ConcurrentHashMap.newKeySet();
     private final List<Operation> pushes = new CopyOnWriteArrayList<>();
     private final List<Operation> queries = new CopyOnWriteArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -102,7 +100,6 @@ final class Traffic implements AutoCloseable {
         Instant limit = Instant.now().minus(VISIBLE_AFTER);
         return acknowledged.values().stream()
                 .filter(push -> !push.sent.isBefore(since) && push.acknowledged.isBefore(limit))
-                .filter(push -> !knownDoubled.contains(push.number))
                 .toList();
     }
 
@@ -161,15 +158,12 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Counts all spans since a time, and returns how many count twice. Later results leave the
-     * pushes with those out of their checks.
+     * Counts all spans since a time, and returns how many count twice.
      *
      * @throws BadResult also if spans are missing
      */
     int audit(Instant since) throws BadResult, IOException, InterruptedException {
-        Map<Integer, Integer> surplus = surplus(since);
-        knownDoubled.addAll(surplus.keySet());
-        return surplus.values().stream().mapToInt(Integer::intValue).sum();
+        return surplus(since).values().stream().mapToInt(Integer::intValue).sum();
     }
 
     private void checkCount(Instant since) throws BadResult, IOException, InterruptedException {

@@ -39,7 +39,6 @@ final class Trial {
     private long normalAfterSeconds = 20;
     private long maxDegradedSeconds = Long.MAX_VALUE;
     private boolean mayFailQueries;
-    private int maxDoubledSpans;
 
     Trial(Cluster cluster) {
         this.cluster = cluster;
@@ -66,11 +65,6 @@ final class Trial {
     /** Allows failed queries among the degraded ones. */
     Trial mayFailQueries() {
         mayFailQueries = true;
-        return this;
-    }
-
-    Trial mayDouble(int spans) {
-        maxDoubledSpans = spans;
         return this;
     }
 
@@ -129,7 +123,7 @@ final class Trial {
                 "a count has all acknowledged spans",
                 () -> doubled.set(traffic.audit(began.minusSeconds(180))));
         System.out.printf("  spans: none lost, %d doubled%n", doubled.get());
-        assertThat(doubled.get()).as("doubled spans").isLessThanOrEqualTo(maxDoubledSpans);
+        assertThat(doubled.get()).as("doubled spans").isZero();
         Stream.of(pushes, laterPushes).forEach(some -> checkNone(some, Outcome.FAILED));
         Stream.of(queries, laterQueries).forEach(this::checkQueries);
         for (Timeline during : List.of(pushes, queries)) {
@@ -145,9 +139,7 @@ final class Trial {
 
     private void checkQueries(Timeline queries) {
         checkNone(queries, Outcome.INCOMPLETE);
-        if (maxDoubledSpans == 0) {
-            checkNone(queries, Outcome.DOUBLED);
-        }
+        checkNone(queries, Outcome.DOUBLED);
         if (!mayFailQueries) {
             checkNone(queries, Outcome.FAILED);
         }

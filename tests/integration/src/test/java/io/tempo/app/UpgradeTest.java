@@ -205,6 +205,15 @@ final class UpgradeTest {
                 "%d indexes needed no rebuild, and the %d that are live had none%n",
                 unaffected.size(), live.size());
 
+        if (receivers.size() > 1) {
+            // Requests now also reach replicas that are stopping, and are retried at others.
+            load = startLoad(receivers);
+            for (Member member : members) {
+                member.replace(newJar);
+            }
+            finish(load, frontend);
+        }
+
         if (Boolean.getBoolean("upgrade.back")) {
             load = startLoad(receivers);
             // In the same order, so that each pair of versions meets the other way round.
@@ -315,16 +324,18 @@ final class UpgradeTest {
     }
 
     /**
-     * Repeats a request until it is acknowledged, as an exporter behind a load balancer does. The
-     * balancer avoids a process that is not ready: if one stops between storing a request and
-     * answering it, another instance stores the same spans again.
+     * Repeats a request until it is acknowledged, as an exporter behind a load balancer does. While
+     * a process of the previous version runs, the balancer avoids those that are not ready: that
+     * version counts spans twice if one process stores them as it stops, and another their retry.
      */
     private void push(List<Member> receivers, byte[] request) {
         Eventually.passes(
                 "a request is acknowledged",
                 () -> {
                     Member next = receivers.get(turn.getAndIncrement() % receivers.size());
-                    assertThat(next.client.get("/ready").statusCode()).isEqualTo(200);
+                    if (receivers.stream().anyMatch(member -> !member.jar.equals(newJar))) {
+                        assertThat(next.client.get("/ready").statusCode()).isEqualTo(200);
+                    }
                     try {
                         assertThat(next.client.send(request)).isEqualTo(200);
                     } catch (IOException | AssertionError e) {
