@@ -5,6 +5,7 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -20,7 +21,14 @@ public final class ScriptedRecentSpans implements RecentSpans {
     /** The count of the spans whose copies in this process are deleted. */
     public int purged;
 
+    /** The count of the spans whose requests are forgotten. */
+    public int forgotten;
+
+    /** How long ago the oldest span arrived that some replica has not stored. */
+    public Duration unstoredAge = Duration.ZERO;
+
     public boolean failsToMark;
+    public boolean failsToForget;
     public boolean failsToPurge;
 
     /** Null if their reports cannot be read. */
@@ -45,6 +53,22 @@ public final class ScriptedRecentSpans implements RecentSpans {
     @Override
     public boolean areStored(TenantId tenant, String mark) {
         return stored >= Integer.parseInt(mark);
+    }
+
+    @Override
+    public boolean areAllStored(Duration age) {
+        return unstoredAge.compareTo(age) <= 0;
+    }
+
+    @Override
+    public Requests requests(TenantId tenant) {
+        int covered = received;
+        return () -> {
+            if (failsToForget) {
+                throw new IOException("the disk is failing");
+            }
+            forgotten = covered;
+        };
     }
 
     @Override
