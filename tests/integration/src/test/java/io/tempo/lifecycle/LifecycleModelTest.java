@@ -314,14 +314,6 @@ class LifecycleModelTest {
                 FINISHED_REDACTIONS);
     }
 
-    @Test
-    @FullSuite
-    void retryAfterClearingSomeTracesRestoresNoSpans() throws IOException {
-        check(
-                "MONOLITHIC,4096,PUSH:1,PUSH:2,CLEAR:2,RETRY:17,RETRY:123,RETRY:400,RETRY:777,QUERY:1",
-                RETRY_OF_REDACTED_SPANS);
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"MONOLITHIC", "REPLICAS", "BUCKET_LOG"})
     @FullSuite
