@@ -73,7 +73,8 @@ public final class PartitionReader {
         this.failOnHighLag = failOnHighLag;
         this.clock = clock;
         this.scheduler = scheduler;
-        this.lagged = metrics.counter("tempo_live_store_lagged_requests");
+        this.lagged =
+                metrics.counter("tempo_live_store_lagged_requests");
     }
 
     /**
@@ -139,27 +140,18 @@ public final class PartitionReader {
             }
             case Job.Scan scan -> visit(job, scan.task(), views.parts(), views, control);
             case Job.Facts facts -> {
-                Function<LivePart, List<SegmentSlice>> slices =
-                        live -> live.slices(facts.task().queryStartNanos(), views.completeNanos());
-                yield FactRun.of(
-                        facts,
-                        control,
-                        scheduler,
-                        run -> views.parts().forEach(part -> run.visit(part, slices)));
+                Function<LivePart, List<SegmentSlice>> slices = live -> live.slices(facts.task().queryStartNanos(), views.completeNanos());
+                yield FactRun.of(facts, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, slices)));
             }
-            case Job.Recent asked ->
-                    new FragmentsRun(control, new ReadErrors())
-                            .ofRecent(job.tenant(), asked.task(), views.parts());
-            case Job.Join _, Job.Index _, Job.FindSplit _ ->
-                    throw new AssertionError("their scopes are no partitions");
+            case Job.Recent asked -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), asked.task(), views.parts());
+            case Job.Join _, Job.Index _, Job.FindSplit _ -> throw new AssertionError("their scopes are no partitions");
             case Job.Lookup(_, Task.OfTraces<?> traces, _) ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };
     }
 
-    private JobResult search(
-            Job job, SearchTask search, PartitionViews views, JobResources control) {
+    private JobResult search(Job job, SearchTask search, PartitionViews views, JobResources control) {
         if (search.since() == 0) {
             return visit(job, search, views.parts(), views, control);
         }
@@ -187,22 +179,15 @@ public final class PartitionReader {
             throw new SplitJobException(
                     "the partitions have about " + bytes + " bytes to scan", share);
         }
-        if (task instanceof SeriesTask series
-                && task.usesIndex()
-                && job.subset().equals(TraceSubset.ALL)) {
+        if (task instanceof SeriesTask series && task.usesIndex() && job.subset().equals(TraceSubset.ALL)) {
             Function<RecentPart, JobResult> scan =
-                    part ->
-                            TableRun.of(
-                                    task, job.subset(), control, scheduler, run -> run.visit(part));
+                    part -> TableRun.of(task, job.subset(), control, scheduler, run -> run.visit(part));
             return scheduler.localSeries().of(series, wanted, control, scan);
         }
         Bounds window = new Bounds(task.startNanos(), task.endNanos());
         boolean joins =
                 job.subset().joinsRecent()
-                        && parts.stream()
-                                .anyMatch(p ->
-                                        FragmentSource.areNear(
-                                                FragmentSource.of(p).times(), window));
+                        && parts.stream().anyMatch(p -> FragmentSource.areNear(FragmentSource.of(p).times(), window));
         return TableRun.of(
                 task,
                 job.subset(),

@@ -3,7 +3,6 @@ package io.tempo.core.block;
 import static java.util.Objects.requireNonNull;
 
 import com.github.benmanes.caffeine.cache.Interner;
-
 import io.tempo.core.model.HashRange;
 
 import java.time.Instant;
@@ -27,8 +26,8 @@ import java.util.UUID;
  * @param dedicatedColumns attributes with columns of their own, in slot order
  * @param replicationFactor 1; 0 in the blocks of Tempo 2's ingesters, also after a merge
  * @param replaces blocks whose content is in this one, or was left out of it on purpose: whoever
- *     finds both reads this one only. Those that are long gone may be missing; Tempo does not write
- *     any
+ *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
+ *     write any
  * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
  * @param latestStartNanos when the last trace starts, in unix nanoseconds, if that is after {@code
  *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6

@@ -29,8 +29,7 @@ public final class BlockWriter implements AutoCloseable {
 
     static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
-    private static final RateLimitedLogger CLOCK_WARNINGS =
-            new RateLimitedLogger(BlockWriter.class);
+    private static final RateLimitedLogger CLOCK_WARNINGS = new RateLimitedLogger(BlockWriter.class);
 
     private static final long NANOS = 1_000_000_000;
 
@@ -243,10 +242,9 @@ public final class BlockWriter implements AutoCloseable {
         if (startsAfterEnd && lineage == null && end.equals(spec.latest())) {
             CLOCK_WARNINGS.warn(
                     spec.tenantId(),
-                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly"
-                        + " after their arrival: this machine's clock is behind, or a sender's is"
-                        + " ahead. Queries find them only if the range includes their arrival, and"
-                        + " retention counts from it",
+                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly after their arrival:"
+                            + " this machine's clock is behind, or a sender's is ahead. Queries find them only if the"
+                            + " range includes their arrival, and retention counts from it",
                     spec.tenantId(),
                     Instant.EPOCH.plusNanos(latestStart),
                     end);

@@ -232,8 +232,7 @@ final class QuerySession implements AutoCloseable {
                         sources,
                         task,
                         selection::isScanned,
-                        services.cache::blocksOfResult,
-                        targetBytes(task),
+                        services.cache::blocksOfResult, targetBytes(task),
                         services.queue.scanSlots())
                 .stream()
                 .flatMap(job -> selection.cut(job).stream())
@@ -249,8 +248,7 @@ final class QuerySession implements AutoCloseable {
                     JobPlanner.plan(
                             List.of(arrivals.places()),
                             task.among(arrivals.traces()),
-                            targetBytes(task),
-                            services.queue.scanSlots()));
+                            targetBytes(task), services.queue.scanSlots()));
         }
         return jobs;
     }
@@ -280,9 +278,7 @@ final class QuerySession implements AutoCloseable {
     void run(Task<?> task, List<PlannedJob> jobs, Merger merger, Consumer<QueryRun> progressed)
             throws InterruptedException {
         int concurrency =
-                counts(task)
-                        ? config().metrics().concurrentJobs()
-                        : config().search().concurrentJobs();
+                counts(task) ? config().metrics().concurrentJobs() : config().search().concurrentJobs();
         run(jobs, merger, concurrency, progressed);
     }
 
@@ -298,8 +294,7 @@ final class QuerySession implements AutoCloseable {
         CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
         int attempts = Math.max(1, config().maxRetries());
         run(
-                new QueryRun.Plan(
-                        jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
+                new QueryRun.Plan(jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
                 cached,
                 progressed);
         List<PlannedJob> again = cached.insufficient();
@@ -307,12 +302,7 @@ final class QuerySession implements AutoCloseable {
             ranAgain("a cached result had too few traces");
             run(
                     new QueryRun.Plan(
-                            again,
-                            merger,
-                            _ -> Optional.empty(),
-                            concurrency,
-                            attempts,
-                            this::isIncomplete),
+                            again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
                     cached,
                     progressed);
         }
@@ -335,17 +325,9 @@ final class QuerySession implements AutoCloseable {
      * Runs index jobs. They are left out of the query's progress and of {@code explain}, whose jobs
      * tell how much of the data is scanned.
      */
-    void runUncounted(List<PlannedJob> jobs, int concurrency, Merger results)
-            throws InterruptedException {
+    void runUncounted(List<PlannedJob> jobs, int concurrency, Merger results) throws InterruptedException {
         int attempts = Math.max(1, config().maxRetries());
-        QueryRun.Plan plan =
-                new QueryRun.Plan(
-                        jobs,
-                        results,
-                        _ -> Optional.empty(),
-                        concurrency,
-                        attempts,
-                        this::isIncomplete);
+        QueryRun.Plan plan = new QueryRun.Plan(jobs, results, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete);
         QueryRun run = new QueryRun(plan, services.queue, query, Explanation.NONE, account);
         try {
             run.await(admission, results::merge, () -> {});
@@ -461,8 +443,7 @@ final class QuerySession implements AutoCloseable {
     /** Says how much memory the lists of traces in the query's jobs take. */
     void holdPlan(long bytes) {
         if (!planMemory.awaitAnswer(bytes, query::check)) {
-            throw MemoryRefusedException.overloaded(
-                    "there is no memory for the ids of split traces");
+            throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
         }
     }
 

@@ -94,4 +94,6 @@ public record JobWork(
     public int flatTables() {
         return steps.getOrDefault(FLAT_TABLE, 0);
     }
+
+    
 }

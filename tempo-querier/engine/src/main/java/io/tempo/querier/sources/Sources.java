@@ -14,7 +14,6 @@ import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -61,8 +60,7 @@ public record Sources(
     }
 
     /** What there is now. */
-    public static Sources open(
-            TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
+    public static Sources open(TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
         return switch (recent) {
             case RecentSource.InProcess local -> openHere(tenant, local, blocks);
             case RecentSource.Peers peers -> {
@@ -179,8 +177,7 @@ public record Sources(
     }
 
     /** Some of the sources; they are readable as long as these are open. */
-    public Sources only(
-            List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
+    public Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
         return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 

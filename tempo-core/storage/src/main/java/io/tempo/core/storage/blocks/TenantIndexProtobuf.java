@@ -67,8 +67,7 @@ final class TenantIndexProtobuf {
         return Caffeine.newBuilder().maximumSize(1000).executor(Runnable::run).build(convert);
     }
 
-    private static Meta message(
-            BlockMeta meta, LoadingCache<List<DedicatedColumn>, ByteString> columns) {
+    private static Meta message(BlockMeta meta, LoadingCache<List<DedicatedColumn>, ByteString> columns) {
         Meta.Builder message =
                 Meta.newBuilder()
                         .setFormat(meta.format())
@@ -152,22 +151,16 @@ final class TenantIndexProtobuf {
 
     private static TenantIndex index(CodedInputStream in) throws IOException {
         LoadingCache<ByteString, List<DedicatedColumn>> columns =
-                columnCache(json ->
-                        json.isEmpty()
-                                ? List.of()
-                                : DedicatedColumns.fromJson(json.toStringUtf8()));
+                columnCache(json -> json.isEmpty() ? List.of() : DedicatedColumns.fromJson(json.toStringUtf8()));
         Timestamp createdAt = Timestamp.getDefaultInstance();
         List<BlockMeta> live = new ArrayList<>();
         List<CompactedBlock> compacted = new ArrayList<>();
         List<String> damaged = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            boolean isDelimited =
-                    WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+            boolean isDelimited = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
             switch (isDelimited ? WireFormat.getTagFieldNumber(tag) : 0) {
-                case Index.CREATED_AT_FIELD_NUMBER ->
-                        createdAt = Timestamp.parseFrom(in.readBytes());
-                case Index.LIVE_FIELD_NUMBER ->
-                        live.add(meta(Meta.parseFrom(in.readBytes()), columns));
+                case Index.CREATED_AT_FIELD_NUMBER -> createdAt = Timestamp.parseFrom(in.readBytes());
+                case Index.LIVE_FIELD_NUMBER -> live.add(meta(Meta.parseFrom(in.readBytes()), columns));
                 case Index.COMPACTED_FIELD_NUMBER ->
                         compacted.add(compacted(CompactedMeta.parseFrom(in.readBytes()), columns));
                 case Index.DAMAGED_FIELD_NUMBER -> damaged.add(in.readString());
@@ -181,8 +174,7 @@ final class TenantIndexProtobuf {
         }
         // At its limit, the stream reports an end.
         if (in.getTotalBytesRead() >= TenantIndexCodec.MAX_BYTES) {
-            throw new DamagedBlockException(
-                    "it has more than " + TenantIndexCodec.MAX_BYTES + " bytes");
+            throw new DamagedBlockException("it has more than " + TenantIndexCodec.MAX_BYTES + " bytes");
         }
         return new TenantIndex(instant(createdAt), new TenantBlocks(live, compacted), damaged);
     }
@@ -198,9 +190,7 @@ final class TenantIndexProtobuf {
         return new CompactedBlock(meta(block.getMeta(), columns), time);
     }
 
-    private static BlockMeta meta(
-            Meta meta, LoadingCache<ByteString, List<DedicatedColumn>> columns)
-            throws DamagedBlockException {
+    private static BlockMeta meta(Meta meta, LoadingCache<ByteString, List<DedicatedColumn>> columns) throws DamagedBlockException {
         if (meta.getBlockId().size() != ID_BYTES) {
             throw new DamagedBlockException(
                     "block_id has " + meta.getBlockId().size() + " bytes, expected 16");
@@ -258,8 +248,7 @@ final class TenantIndexProtobuf {
         }
     }
 
-    private static List<DedicatedColumn> dedicatedColumns(
-            ByteString json, UUID id, LoadingCache<ByteString, List<DedicatedColumn>> columns)
+    private static List<DedicatedColumn> dedicatedColumns(ByteString json, UUID id, LoadingCache<ByteString, List<DedicatedColumn>> columns)
             throws DamagedBlockException {
         try {
             return columns.get(json);
