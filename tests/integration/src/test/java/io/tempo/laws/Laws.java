@@ -58,6 +58,7 @@ final class Laws {
                 choose.oneIn(3) ? new Query(queries.conjunction(), "", true) : queries.search());
         metrics(queries.metrics());
         metrics(queries.metrics());
+        orIsAUnion();
         labelsMeetTheFilter();
         aggregatesAgreeWithMetrics();
         String tag = choose.oneIn(4) ? choose.of("name", "span:outcome") : queries.attribute();
@@ -89,18 +90,34 @@ final class Laws {
 
     /** Appending {@code | count() > 0} to a search keeps the matched traces and spans. */
     private void countKeepsSpans(Query query) {
-        Map<String, JsonNode> plain = search(query);
-        Map<String, JsonNode> counted =
-                search(new Query(query.text() + " | count() > 0", query.hints(), query.isExact()));
-        for (String tenant : plain.keySet()) {
-            if (counted.containsKey(tenant)) {
-                Results.difference(
-                                Results.spans(plain.get(tenant)),
-                                Results.spans(counted.get(tenant)))
-                        .ifPresent(found ->
-                                violated("count() > 0 keeps the spans", query, tenant, found));
-            }
-        }
+        sameSpans(
+                "count() > 0 keeps the spans",
+                query,
+                new Query(query.text() + " | count() > 0", query.hints(), query.isExact()));
+    }
+
+    /**
+     * {@code { a || b }} finds each span that {@code { a || false }} or {@code { b || false }}
+     * finds.
+     */
+    private void orIsAUnion() {
+        String a = queries.alternative();
+        String b = queries.alternative();
+        Query joined = new Query("{ (%s) || (%s) }".formatted(a, b), "", true);
+        Query apart = new Query("{ (%s) || false } || { (%s) || false }".formatted(a, b), "", true);
+        sameSpans("|| is a union", apart, joined);
+    }
+
+    private void sameSpans(String law, Query expected, Query query) {
+        Map<String, JsonNode> first = search(expected);
+        search(query)
+                .forEach((tenant, response) -> {
+                    if (first.containsKey(tenant)) {
+                        Results.difference(
+                                        Results.spans(first.get(tenant)), Results.spans(response))
+                                .ifPresent(found -> violated(law, query, tenant, found));
+                    }
+                });
     }
 
     /** If a filter wants one value of a field, all series by that field have this value. */

@@ -212,6 +212,13 @@ final class RandomQueries {
         return "{ " + first + " && " + ofAttribute(scope) + " }";
     }
 
+    /** An operand of {@code ||}; often an attribute that most spans lack. */
+    String alternative() {
+        return choose.oneIn(2)
+                ? choose.of("span.f", ".f", "!span.f", "resource.f", "span.absent")
+                : expression(1);
+    }
+
     private String expression(int depth) {
         return switch (depth == 0 ? 0 : choose.below(8)) {
             case 1, 2 -> "(" + expression(depth - 1) + " && " + expression(depth - 1) + ")";

@@ -270,6 +270,12 @@ final class FieldParser {
                 return new Literal(folded.get(), token.at());
             }
         }
+        // "name = nil" alone is an error, which Tempo too accepts when it is negated.
+        if (operator == UnaryOperator.NOT
+                && operand instanceof NotExists(FieldExpression field, Position at)
+                && Validator.isNeverNil(field)) {
+            return new Exists(field, at);
+        }
         cursor.setHeight(cursor.height() + 1, token.at());
         return new UnaryOperation(operator, operand, token.at());
     }

@@ -178,7 +178,7 @@ final class Validator {
         };
     }
 
-    private static boolean isNeverNil(FieldExpression expression) {
+    static boolean isNeverNil(FieldExpression expression) {
         return expression instanceof IntrinsicField
                 || (expression instanceof Attribute(Scope scope, boolean parent, String key, _)
                         && scope == Scope.RESOURCE

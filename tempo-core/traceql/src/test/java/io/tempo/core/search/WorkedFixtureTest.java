@@ -96,7 +96,7 @@ class WorkedFixtureTest {
                 "{ traceDuration > 1s } # b1 b2",
                 "{ true } # s1 s2 s3 s4 s5 · b1 b2",
                 "{ false } # ",
-                "{ span.bool || span.int > 7 } # s1 s3",
+                "{ span.bool || span.int > 7 } # s1 s2 s3",
                 "{ span.int > 7 || span.int = 1 } # s2 s3 · b1",
                 "{ !(span.int > 7) } # s1 s4 s5 · b1 b2",
                 "{ -span.neg > 2 } # s1",

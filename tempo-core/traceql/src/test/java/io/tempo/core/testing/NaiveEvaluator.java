@@ -380,6 +380,9 @@ public final class NaiveEvaluator {
     }
 
     private static boolean compare(Operator op, Object l, Object r) {
+        if (op == Operator.OR) {
+            return Boolean.TRUE.equals(l) || Boolean.TRUE.equals(r);
+        }
         if (l == null || r == null || l == EMPTY || r == EMPTY) {
             return false;
         }
@@ -401,7 +404,6 @@ public final class NaiveEvaluator {
         if (l instanceof Boolean a && r instanceof Boolean b) {
             return switch (op) {
                 case AND -> a && b;
-                case OR -> a || b;
                 case EQUAL -> a.equals(b);
                 case NOT_EQUAL -> !a.equals(b);
                 default -> false;

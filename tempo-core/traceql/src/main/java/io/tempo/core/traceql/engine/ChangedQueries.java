@@ -8,6 +8,8 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
+import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.ScalarExpression;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
@@ -15,19 +17,74 @@ import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 import io.tempo.core.traceql.Stage;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Tells which queries may find other traces than they did up to version 0.11. Such a change must
- * not delete traces unannounced. Thread-safe.
+ * Tells which queries may find other traces than in earlier releases. Such a change must not delete
+ * traces unannounced. Each release that changes what a query matches raises the revision.
+ * Thread-safe.
  */
 public final class ChangedQueries {
 
+    /** The revision of versions 0.12 and 0.13; earlier ones have 0. */
+    public static final int OF_0_13 = 1;
+
+    /** The revision of this version. */
+    public static final int REVISION = 2;
+
     private ChangedQueries() {}
 
-    /** Whether a validated pipeline may find other traces, in any data. */
-    public static boolean includes(Pipeline pipeline) {
+    /**
+     * The revisions from which on a validated pipeline may find other traces, in ascending order.
+     */
+    public static List<Integer> revisions(Pipeline pipeline) {
+        List<Integer> revisions = new ArrayList<>();
+        if (hasMixedTypesOrSharedEvents(pipeline)) {
+            revisions.add(1);
+        }
+        if (stages(pipeline)
+                .flatMap(ChangedQueries::expressions)
+                .anyMatch(ChangedQueries::hasOptionalAlternative)) {
+            revisions.add(2);
+        }
+        return revisions;
+    }
+
+    /** Before revision 2, {@code ||} was false if an operand was missing or of another type. */
+    private static boolean hasOptionalAlternative(FieldExpression expression) {
+        return switch (expression) {
+            case BinaryOperation both ->
+                    (both.operator() == Operator.OR
+                                    && !(isAlwaysBoolean(both.left())
+                                            && isAlwaysBoolean(both.right())))
+                            || hasOptionalAlternative(both.left())
+                            || hasOptionalAlternative(both.right());
+            case UnaryOperation unary -> hasOptionalAlternative(unary.operand());
+            case Exists exists -> hasOptionalAlternative(exists.operand());
+            case NotExists not -> hasOptionalAlternative(not.operand());
+            case Field _, Literal _, Words _ -> false;
+        };
+    }
+
+    private static boolean isAlwaysBoolean(FieldExpression operand) {
+        return switch (operand) {
+            case Field _ -> false;
+            case UnaryOperation unary -> isAlwaysBoolean(unary.operand());
+            case BinaryOperation both -> !both.operator().isArithmetic();
+            case Literal _, Exists _, NotExists _, Words _ -> true;
+        };
+    }
+
+    private static Stream<FieldExpression> expressions(Stage stage) {
+        return stage instanceof SpansetFilter filter
+                ? Stream.of(filter.expression())
+                : Stream.concat(aggregated(stage), grouped(stage));
+    }
+
+    /** Revision 1 combines ints and floats in aggregates, and tests conditions on one event. */
+    private static boolean hasMixedTypesOrSharedEvents(Pipeline pipeline) {
         boolean onlyFilters =
                 pipeline.stages().stream()
                         .allMatch(

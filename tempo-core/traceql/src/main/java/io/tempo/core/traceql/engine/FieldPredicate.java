@@ -37,23 +37,12 @@ final class FieldPredicate extends Predicate {
     }
 
     @Override
-    void retain(Bits spans) {
-        retain(spans, test);
-    }
-
-    @Override
     boolean isBoolean() {
         return isBoolean;
     }
 
     @Override
-    void retainBoolean(Bits spans) {
-        if (!isBoolean) {
-            retain(spans, new FieldTest.IsBool());
-        }
-    }
-
-    private void retain(Bits spans, FieldTest what) {
+    void retain(Bits spans) {
         context.checkCancelled(Checkpoint.STEPS);
         if (spans.isEmpty()) {
             return;
@@ -61,13 +50,13 @@ final class FieldPredicate extends Predicate {
         if (isImpossible()) {
             spans.clearAll();
         } else if (ofParent) {
-            retainByParent(spans, what);
+            retainByParent(spans);
         } else {
-            retainOwn(spans, what);
+            retainOwn(spans);
         }
     }
 
-    private void retainByParent(Bits spans, FieldTest what) {
+    private void retainByParent(Bits spans) {
         int[] parents = context.parents();
         Bits wanted = Bits.none(spans.size());
         for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
@@ -75,8 +64,8 @@ final class FieldPredicate extends Predicate {
                 wanted.set(parents[s]);
             }
         }
-        retainOwn(wanted, what);
-        boolean withoutParent = what instanceof FieldTest.Presence p && !p.present();
+        retainOwn(wanted);
+        boolean withoutParent = test instanceof FieldTest.Presence p && !p.present();
         for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
             int parent = parents[s];
             if (parent < 0 ? !withoutParent : !wanted.get(parent)) {
@@ -85,13 +74,13 @@ final class FieldPredicate extends Predicate {
         }
     }
 
-    private void retainOwn(Bits spans, FieldTest what) {
+    private void retainOwn(Bits spans) {
         if (column instanceof Column.UnscopedKey unscoped) {
-            retainUnscoped(spans, what, unscoped.key());
+            retainUnscoped(spans, unscoped.key());
             return;
         }
         Level level = column.level();
-        OwnerTest bound = what.bind(context, column);
+        OwnerTest bound = test.bind(context, column);
         switch (level) {
             case SPAN -> bound.retain(spans);
             case TRACE, RESOURCE, SCOPE -> {
@@ -100,7 +89,7 @@ final class FieldPredicate extends Predicate {
                 } else {
                     int[] ownerOfSpan = context.ownersOfSpans(level);
                     Bits owners =
-                            what instanceof FieldTest.Bool
+                            test instanceof FieldTest.Bool
                                     ? used(spans, ownerOfSpan, level)
                                     : Bits.all(context.owners(level));
                     bound.retain(owners);
@@ -116,25 +105,25 @@ final class FieldPredicate extends Predicate {
     }
 
     /** The span's value counts where it has the key, the resource's elsewhere. */
-    private void retainUnscoped(Bits spans, FieldTest what, String key) {
+    private void retainUnscoped(Bits spans, String key) {
         TraceTable.AttributeColumn own = context.table.attribute(AttributeScope.SPAN, key);
         Bits elsewhere = spans.copy();
         if (own != null) {
             ColumnMasks.retainAbsent(elsewhere, own.types());
             spans.andNot(elsewhere);
-            what.bind(context, new Column.Key(AttributeScope.SPAN, key)).retain(spans);
+            test.bind(context, new Column.Key(AttributeScope.SPAN, key)).retain(spans);
         } else {
             spans.clearAll();
         }
         if (elsewhere.isEmpty()) {
             return;
         }
-        OwnerTest test = what.bind(context, new Column.Key(AttributeScope.RESOURCE, key));
-        if (test instanceof OwnerTest.Constant) {
-            test.retain(elsewhere);
+        OwnerTest bound = test.bind(context, new Column.Key(AttributeScope.RESOURCE, key));
+        if (bound instanceof OwnerTest.Constant) {
+            bound.retain(elsewhere);
         } else {
             Bits resources = used(elsewhere, context.table.spanResource(), Level.RESOURCE);
-            test.retain(resources);
+            bound.retain(resources);
             retainOf(elsewhere, context.table.spanResource(), resources);
         }
         spans.or(elsewhere);

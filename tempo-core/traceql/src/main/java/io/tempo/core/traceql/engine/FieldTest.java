@@ -47,9 +47,6 @@ sealed interface FieldTest {
      */
     record Bool(boolean value, boolean anyElement, boolean strict) implements FieldTest {}
 
-    /** Whether the field is a boolean, or an array of such. */
-    record IsBool() implements FieldTest {}
-
     /** Binds the test to the column that keeps the field; loads that. */
     default OwnerTest bind(TableContext context, Column column) {
         TraceTable table = context.table;
@@ -75,11 +72,6 @@ sealed interface FieldTest {
                             ValueTest.of(column, c.operator, c.literal, c.text));
             case Presence presence -> new OwnerTest.Presence(column, presence.present);
             case Bool bool -> new OwnerTest.Single(owner -> test(bool, column, owner));
-            case IsBool isBool ->
-                    new OwnerTest.Single(
-                            owner ->
-                                    column.types()[owner] == ValueType.BOOL
-                                            || column.types()[owner] == ValueType.BOOL_ARRAY);
         };
     }
 
@@ -93,7 +85,6 @@ sealed interface FieldTest {
             }
             case Presence presence -> new OwnerTest.Constant(presence.present);
             case Bool bool -> new OwnerTest.Constant(false);
-            case IsBool isBool -> new OwnerTest.Constant(false);
         };
     }
 
@@ -132,7 +123,6 @@ sealed interface FieldTest {
                                     column.ids(), new TextMemo(column.strings(), c.text));
             case Presence presence -> new OwnerTest.Constant(presence.present);
             case Bool bool -> new OwnerTest.Constant(false);
-            case IsBool isBool -> new OwnerTest.Constant(false);
         };
     }
 
@@ -141,7 +131,6 @@ sealed interface FieldTest {
             case Comparison c -> compareId(context, id, c);
             case Presence presence -> new OwnerTest.Constant(presence.present);
             case Bool bool -> new OwnerTest.Constant(false);
-            case IsBool isBool -> new OwnerTest.Constant(false);
         };
     }
 

@@ -20,6 +20,9 @@ final class Operators {
      * @throws TraceQlEvaluationException if both are arrays
      */
     static boolean test(Operator operator, Cell left, Cell right, Cell scratch) {
+        if (operator == Operator.OR) {
+            return hasTrue(left, scratch) || hasTrue(right, scratch);
+        }
         boolean leftArray = Type.isArray(left.type);
         boolean rightArray = Type.isArray(right.type);
         if (!leftArray && !rightArray) {
@@ -53,6 +56,17 @@ final class Operators {
         return every;
     }
 
+    /** Whether a value is true, or an array with such an element. */
+    private static boolean hasTrue(Cell value, Cell scratch) {
+        for (int i = 0; Type.isArray(value.type) && i < value.elementCount(); i++) {
+            scratch.setElement(value, i);
+            if (scratch.isTrue()) {
+                return true;
+            }
+        }
+        return value.isTrue();
+    }
+
     private static boolean testScalars(Operator operator, Cell left, Cell right) {
         if (!Type.meet(left.type, right.type)
                 || !Type.allows(left.type, operator)
@@ -64,8 +78,7 @@ final class Operators {
             case NOT_EQUAL -> !equal(left, right);
             case LESS, LESS_EQUAL, GREATER, GREATER_EQUAL -> ordered(operator, left, right);
             case AND -> left.bits != 0 && right.bits != 0;
-            case OR -> left.bits != 0 || right.bits != 0;
-            case ADD, SUBTRACT, MULTIPLY, DIVIDE, MODULO, POWER, REGEX, NOT_REGEX ->
+            case OR, ADD, SUBTRACT, MULTIPLY, DIVIDE, MODULO, POWER, REGEX, NOT_REGEX ->
                     throw new IllegalArgumentException("not a plain comparison: " + operator);
         };
     }

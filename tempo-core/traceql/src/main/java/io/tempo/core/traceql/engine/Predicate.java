@@ -14,12 +14,6 @@ abstract class Predicate {
     /** Keeps the spans for which the expression is the boolean true. */
     abstract void retain(Bits spans);
 
-    /**
-     * Keeps the spans for which the expression is a boolean at all. Where {@link #isBoolean}, that
-     * is all of them.
-     */
-    void retainBoolean(Bits spans) {}
-
     /** Whether the expression is a boolean on every span. */
     boolean isBoolean() {
         return true;
@@ -104,7 +98,7 @@ abstract class Predicate {
         }
     }
 
-    /** {@code a || b}; false where an operand is not a boolean. */
+    /** {@code a || b || …}: true where any operand is, whatever the others are. */
     static final class Or extends Predicate {
         private final Predicate[] operands;
 
@@ -114,11 +108,6 @@ abstract class Predicate {
 
         @Override
         void retain(Bits spans) {
-            for (Predicate operand : operands) {
-                if (!operand.isBoolean()) {
-                    operand.retainBoolean(spans);
-                }
-            }
             Bits open = spans.copy();
             for (Predicate operand : operands) {
                 if (open.isEmpty()) {
@@ -217,15 +206,6 @@ abstract class Predicate {
 
         @Override
         void retain(Bits spans) {
-            keep(spans, true);
-        }
-
-        @Override
-        void retainBoolean(Bits spans) {
-            keep(spans, false);
-        }
-
-        private void keep(Bits spans, boolean onlyTrue) {
             if (spans.isEmpty()) {
                 return;
             }
@@ -241,7 +221,7 @@ abstract class Predicate {
                 }
                 at.span = s;
                 node.evaluate(at, cell);
-                if (onlyTrue ? !cell.isTrue() : cell.type != Type.BOOL) {
+                if (!cell.isTrue()) {
                     spans.clear(s);
                 }
             }

@@ -79,13 +79,14 @@ final class PredicateBinder {
         Operator operator = binary.operator();
         if (operator == Operator.AND) {
             List<Predicate> operands = new ArrayList<>();
-            flatten(binary, Operator.AND, operands);
+            flatten(binary, operands);
             return and(operands);
         }
         if (operator == Operator.OR) {
-            List<Predicate> operands = new ArrayList<>();
-            flatten(binary, Operator.OR, operands);
-            return or(operands);
+            return new Predicate.Or(
+                    SpanRelations.operands(binary, Operator.OR).stream()
+                            .map(this::bindAlternative)
+                            .toArray(Predicate[]::new));
         }
         if (operator.isArithmetic()) {
             return new Predicate.General(context, binary, false);
@@ -106,39 +107,24 @@ final class PredicateBinder {
                 context, field, FieldTest.Comparison.of(context.regexes, operator, literal), true);
     }
 
-    /**
-     * Collects the operands of nested operations of one kind. What is not a boolean makes its
-     * operation false, not those around it: such a disjunction stays as it is.
-     */
-    private void flatten(FieldExpression expression, Operator operator, List<Predicate> out) {
-        List<Predicate> operands = new ArrayList<>();
-        for (FieldExpression operand : SpanRelations.operands(expression, operator)) {
-            if (operator == Operator.AND
-                    && operand instanceof BinaryOperation nested
-                    && nested.operator() == Operator.AND) {
-                flatten(nested, operator, operands);
-                continue;
-            }
-            Predicate next = bind(operand, true);
-            if (operator == Operator.OR
-                    && operands.size() > 1
-                    && (!next.isBoolean() || !allBoolean(operands))) {
-                Predicate joined = or(operands);
-                operands = new ArrayList<>();
-                operands.add(joined);
-            }
-            operands.add(next);
-        }
-        out.addAll(operands);
+    /** In {@code !a || b}, an {@code a} of another type is no error, since {@code b} may be true. */
+    private Predicate bindAlternative(FieldExpression operand) {
+        return operand instanceof UnaryOperation(UnaryOperator operator, Field field, _)
+                        && operator == UnaryOperator.NOT
+                        && !isChild(field)
+                ? new FieldPredicate(context, field, new FieldTest.Bool(false, false, false), false)
+                : bindOperand(operand);
     }
 
-    private static boolean allBoolean(List<Predicate> operands) {
-        for (Predicate operand : operands) {
-            if (!operand.isBoolean()) {
-                return false;
+    /** Collects the operands of nested conjunctions. */
+    private void flatten(FieldExpression conjunction, List<Predicate> out) {
+        for (FieldExpression operand : SpanRelations.operands(conjunction, Operator.AND)) {
+            if (operand instanceof BinaryOperation nested && nested.operator() == Operator.AND) {
+                flatten(nested, out);
+            } else {
+                out.add(bindOperand(operand));
             }
         }
-        return true;
     }
 
     private static Predicate and(List<Predicate> operands) {
@@ -146,10 +132,6 @@ final class PredicateBinder {
         return operands.size() == 1
                 ? operands.get(0)
                 : new Predicate.And(operands.toArray(Predicate[]::new));
-    }
-
-    private static Predicate or(List<Predicate> operands) {
-        return new Predicate.Or(operands.toArray(Predicate[]::new));
     }
 
     private Predicate bindConjunction(List<FieldExpression> conditions) {

@@ -8,6 +8,8 @@ import io.tempo.core.traceql.TraceQl;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.List;
+
 final class ChangedQueriesTest {
 
     @ParameterizedTest
@@ -47,7 +49,36 @@ final class ChangedQueriesTest {
         assertThat(hasChanged(query)).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{ span.vip || status = error }",
+                "{ name = `a` || name = `b` || !.cached }",
+                "{ kind = server && !(event.escaped || name = `a`) }",
+                "{ } > { (.a || .b) = true }",
+                "{ } | by(.a || name = `a`) | count() > 1"
+            })
+    void anAlternativeThatMayBeMissingChangedInRevision2(String query) {
+        assertThat(revisions(query)).containsExactly(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{ span.vip = true || status = error }",
+                "{ span.vip } || { status = error }",
+                "{ (span.vip && kind = server) || !(span.n > 1) || span.x = nil }",
+                "{ span.vip && status = error }"
+            })
+    void otherAlternativesFindTheSame(String query) {
+        assertThat(revisions(query)).isEmpty();
+    }
+
     private static boolean hasChanged(String query) {
-        return ChangedQueries.includes((Pipeline) TraceQl.parseAndValidate(query).body());
+        return revisions(query).contains(1);
+    }
+
+    private static List<Integer> revisions(String query) {
+        return ChangedQueries.revisions((Pipeline) TraceQl.parseAndValidate(query).body());
     }
 }
