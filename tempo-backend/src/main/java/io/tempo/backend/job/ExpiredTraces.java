@@ -40,12 +40,12 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     public record Rule(String query, boolean expired) {}
 
     /** Retention asks for the signature of each block in each pass, so queries are parsed once. */
-    private static final LoadingCache<String, Boolean> CHANGED =
+    private static final LoadingCache<String, List<Integer>> REVISIONS =
             CacheBuilder.newBuilder()
                     .maximumSize(10_000)
                     .build(
                             CacheLoader.from(query ->
-                                    ChangedQueries.includes(
+                                    ChangedQueries.revisions(
                                             (Pipeline) TraceSelector.parse(query).body())));
 
     /** Takes rules that the configuration has validated. */
@@ -53,9 +53,12 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
         rules = List.copyOf(rules);
     }
 
-    /** Whether the validated query of a rule may find other traces than in version 0.11. */
-    public static boolean hasChanged(String query) {
-        return CHANGED.getUnchecked(query);
+    /**
+     * Whether the validated query of a rule may find other traces than at a {@linkplain
+     * ChangedQueries revision}.
+     */
+    public static boolean hasChangedSince(int revision, String query) {
+        return REVISIONS.getUnchecked(query).stream().anyMatch(change -> change > revision);
     }
 
     /**
@@ -68,10 +71,8 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
         StringBuilder flags = new StringBuilder();
         for (Rule rule : rules) {
             queries.putInt(rule.query.length()).putString(rule.query, StandardCharsets.UTF_8);
-            if (hasChanged(rule.query)) {
-                // What version 0.11 has dropped under this rule is not what it drops now.
-                queries.putInt(-1);
-            }
+            // What earlier releases have dropped under this rule is not what it drops now.
+            REVISIONS.getUnchecked(rule.query).forEach(revision -> queries.putInt(-revision));
             flags.append(rule.expired ? '1' : '0');
         }
         return HexFormat.of().toHexDigits(queries.hash().asLong()) + ":" + flags + (others ? 1 : 0);

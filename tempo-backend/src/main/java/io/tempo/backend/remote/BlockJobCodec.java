@@ -25,6 +25,7 @@ import io.tempo.core.tempopb.NextJobResponse;
 import io.tempo.core.tempopb.PartialSearch;
 import io.tempo.core.tempopb.SelectedTraces;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
+import io.tempo.core.traceql.engine.ChangedQueries;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -104,7 +105,10 @@ final class BlockJobCodec {
     }
 
     private static io.tempo.core.tempopb.ExpiredTraces encode(ExpiredTraces traces) {
-        var message = io.tempo.core.tempopb.ExpiredTraces.newBuilder().setOthers(traces.others());
+        var message =
+                io.tempo.core.tempopb.ExpiredTraces.newBuilder()
+                        .setOthers(traces.others())
+                        .setQueryRevision(ChangedQueries.REVISION);
         for (ExpiredTraces.Rule rule : traces.rules()) {
             message.addRulesBuilder().setQuery(rule.query()).setExpired(rule.expired());
         }
@@ -170,7 +174,16 @@ final class BlockJobCodec {
                 message.hasTo() ? instant(message.getTo()) : null);
     }
 
-    private static ExpiredTraces decode(io.tempo.core.tempopb.ExpiredTraces message) {
+    private static ExpiredTraces decode(io.tempo.core.tempopb.ExpiredTraces message)
+            throws IOException {
+        // An older scheduler has started no deletion delay for rules whose meaning has changed.
+        int revision = Math.max(message.getQueryRevision(), ChangedQueries.OF_0_13);
+        if (message.getRulesList().stream()
+                .anyMatch(rule -> ExpiredTraces.hasChangedSince(revision, rule.getQuery()))) {
+            throw new IOException(
+                    "a rule of trace_retention matches other traces here than in the"
+                        + " backend-scheduler's version; upgrade the backend-scheduler");
+        }
         return new ExpiredTraces(
                 message.getRulesList().stream()
                         .map(rule -> new ExpiredTraces.Rule(rule.getQuery(), rule.getExpired()))

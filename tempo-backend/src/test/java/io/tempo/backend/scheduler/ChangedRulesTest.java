@@ -265,6 +265,38 @@ class ChangedRulesTest {
     }
 
     @Test
+    void aRuleWithAnAlternativeThatMayBeMissingIsHeldAfterAnUpgradeFrom013() throws IOException {
+        use(new TraceRetention("{ span.vip || span.price > 50 }", Duration.ofHours(6)));
+        pass(25);
+        blockWithPrices();
+        pass(0); // records the tenant's own policy
+        upgradeFrom013();
+
+        pass(1);
+        assertThat(server.scheduler.status()).contains("version 0.13");
+        restart();
+        pass(22);
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L);
+
+        pass(3);
+        assertThat(world.spans()).containsExactly(11L);
+    }
+
+    @Test
+    void anUpgradeFrom013DelaysNoRuleThatChangedEarlier() throws IOException {
+        use(new TraceRetention(LARGE_SUM, Duration.ofHours(6)));
+        pass(25);
+        blockWithPrices();
+        pass(0);
+        upgradeFrom013();
+
+        pass(1);
+        pass(6);
+
+        assertThat(world.spans()).containsExactly(11L);
+    }
+
+    @Test
     void anUpgradeDelaysNoOtherRules() throws IOException {
         use(new TraceRetention("{ span.price > 50 } | max(duration) >= 0", Duration.ofHours(6)));
         pass(25);
@@ -303,6 +335,10 @@ class ChangedRulesTest {
         spans.begin(1, 2, 1).time(now, 0).attribute("price", 99.5).end();
         spans.begin(2, 11, 0).time(now, 0).attribute("price", 20L).end();
         return world.write(TENANT, new UUID(1, 1), spans.columns());
+    }
+
+    private void upgradeFrom013() throws IOException {
+        upgrade("lastPass", "policies", "holds", "checkedQueries");
     }
 
     private void upgradeFrom011() throws IOException {

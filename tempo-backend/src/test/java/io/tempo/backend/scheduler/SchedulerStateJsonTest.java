@@ -57,7 +57,7 @@ class SchedulerStateJsonTest {
                                                 NOW,
                                                 Duration.ofMillis(1500),
                                                 "block_retention 1h0m0s")),
-                                true),
+                                2),
                         List.of(job),
                         List.of(
                                 new Commit(job(2), Metas.meta(id(3), "vParquet5", NOW, 1, 2, 3)),

@@ -59,11 +59,10 @@ record Policy(Duration blocks, List<Rule> rules) {
         return Optional.of(new Policy(blocks, changed)).filter(_ -> rules.contains(health));
     }
 
-    /** A policy whose rule has an aggregate, which version 0.11 computed differently. */
-    static Policy withAnAggregate() {
+    /** A policy whose rule matched no trace in version 0.13, since no span has the attribute. */
+    static Policy withAChangedRule() {
         Rule health = RULES.getFirst();
-        String query =
-                "({ name = \"GET /health\" } | count() > 0) || ({ false } | sum(span.size) > 0)";
+        String query = "{ span.absent || name = \"GET /health\" }";
         return new Policy(LONGEST, List.of(new Rule(query, health.matches, health.retention)));
     }
 

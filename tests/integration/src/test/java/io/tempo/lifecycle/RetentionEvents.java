@@ -190,10 +190,10 @@ final class RetentionEvents {
         model.query(tenant, false).checkSome(3);
     }
 
-    /** The scheduler finds the state of version 0.11, in which a rule matched other traces. */
+    /** The scheduler finds the state of version 0.13, in which a rule matched other traces. */
     void upgradeWithChangedRule() {
         String tenant = Model.TENANTS.getFirst();
-        setPolicy(tenant, Policy.withAnAggregate());
+        setPolicy(tenant, Policy.withAChangedRule());
         // Any delay for the new policy ends first.
         model.pass(Oracle.BULK_DELETE_DELAY.plus(Model.LONG_TICK));
         model.senders.send(model.senders.newRequests(tenant, 30));
@@ -214,7 +214,7 @@ final class RetentionEvents {
         String key = "backend-scheduler.json";
         String state =
                 new String(model.read(key), UTF_8)
-                        .replaceAll(",\\s*\"checkedQueries\"\\s*:\\s*true", "");
+                        .replaceAll(",\\s*\"queryRevision\"\\s*:\\s*\\d+", "");
         model.deployment.storage().write(key, state.getBytes(UTF_8));
         schedulers.forEach(model.deployment::start);
         model.runFor(Duration.ofMinutes(15));

@@ -14,6 +14,7 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.Limits;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.engine.ChangedQueries;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +54,10 @@ public final class RetentionHolds {
 
     /** Identifies this kind of hold in the stored state, so the text must not change. */
     private static final String CHANGED_QUERIES =
-            "trace_retention may match other traces than in version 0.11";
+            "trace_retention may match other traces than in version ";
+
+    /** The last version with each earlier {@linkplain ChangedQueries revision of TraceQL}. */
+    private static final List<String> LAST_VERSIONS = List.of("0.11", "0.13");
 
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
@@ -176,8 +180,10 @@ public final class RetentionHolds {
                 policies.put(tenant.id().value(), policy);
             }
             if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
-                holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
-                holdForChangedQueries(tenant).ifPresent(holds::add);
+                if (before.queryRevision() < ChangedQueries.OF_0_13) {
+                    holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
+                }
+                holdForChangedQueries(tenant, before.queryRevision()).ifPresent(holds::add);
             }
             Optional<String> change = change(tenant).or(() -> ofAny);
             boolean changed = change.isPresent();
@@ -289,35 +295,36 @@ public final class RetentionHolds {
     }
 
     /**
-     * Delays deletion if a rule's query may match other traces than it did up to 0.11. Both more
-     * and fewer matches can expire traces, and metadata cannot tell how many, so any such rule
+     * Delays deletion if a rule's query may match other traces than at an earlier revision. Both
+     * more and fewer matches can expire traces, and metadata cannot tell how many, so any such rule
      * starts a hold.
      */
-    private Optional<Hold> holdForChangedQueries(RetentionPlan.Tenant tenant) {
-        List<Integer> rules = changedRules(tenant);
+    private Optional<Hold> holdForChangedQueries(RetentionPlan.Tenant tenant, int revision) {
+        List<Integer> rules = changedRules(tenant, revision);
         if (rules.isEmpty()) {
             return Optional.empty();
         }
+        String detail = CHANGED_QUERIES + LAST_VERSIONS.get(revision);
         LOG.warn(
-                "{}: check the rules at positions {} of tenant {}. Aggregates now combine ints and"
-                        + " floats, and one event or link must meet all conditions of a filter."
-                        + " The rules are applied after {} of running time"
-                        + " (backend_worker.compaction.bulk_delete_delay)",
-                CHANGED_QUERIES,
+                "{}: check the rules at positions {} of tenant {}; docs/upgrading.md lists the"
+                    + " changes to TraceQL. The rules are applied after {} of running time"
+                    + " (backend_worker.compaction.bulk_delete_delay)",
+                detail,
                 rules,
                 tenant.id(),
                 GoDuration.format(context.settings().bulkDeleteDelay()));
-        return holdAfterUpgrade(tenant, CHANGED_QUERIES);
+        return holdAfterUpgrade(tenant, detail);
     }
 
     /**
      * Returns the 1-based positions of the affected rules. Their queries may contain personal data,
      * so they are not logged.
      */
-    private static List<Integer> changedRules(RetentionPlan.Tenant tenant) {
+    private static List<Integer> changedRules(RetentionPlan.Tenant tenant, int revision) {
         List<Limits.TraceRetention> rules = tenant.policy().retention().traces();
         return IntStream.rangeClosed(1, rules.size())
-                .filter(position -> ExpiredTraces.hasChanged(rules.get(position - 1).query()))
+                .filter(position ->
+                        ExpiredTraces.hasChangedSince(revision, rules.get(position - 1).query()))
                 .boxed()
                 .toList();
     }
@@ -456,8 +463,11 @@ public final class RetentionHolds {
      * Whether the hold for changed queries must stay, to protect traces that expire before it ends.
      */
     private boolean awaitsReview(RetentionPlan.Tenant tenant) {
-        return state().holds(tenant.id()).stream().anyMatch(h -> h.detail().equals(CHANGED_QUERIES))
-                && !changedRules(tenant).isEmpty();
+        return state().holds(tenant.id()).stream()
+                .map(Hold::detail)
+                .filter(detail -> detail.startsWith(CHANGED_QUERIES))
+                .map(detail -> LAST_VERSIONS.indexOf(detail.substring(CHANGED_QUERIES.length())))
+                .anyMatch(revision -> !changedRules(tenant, revision).isEmpty());
     }
 
     private void store(RetentionState retention) throws IOException {

@@ -2,6 +2,7 @@ package io.tempo.backend.scheduler.state;
 
 import io.tempo.backend.scheduler.retention.RetentionHolds;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.engine.ChangedQueries;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -21,8 +22,8 @@ import java.util.UUID;
  *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
  * @param tenants those of the store in that pass; null if it did not record them, as up to 0.13
  * @param holds oldest first
- * @param isUpgraded whether a pass has looked for the traces that releases up to 0.11 skipped or
- *     kept
+ * @param queryRevision the {@linkplain ChangedQueries revision of TraceQL} in that pass; 0 before
+ *     the first, and up to version 0.11
  */
 public record RetentionState(
         Instant since,
@@ -30,11 +31,10 @@ public record RetentionState(
         Map<String, String> policies,
         Set<TenantId> tenants,
         List<Hold> holds,
-        boolean isUpgraded) {
+        int queryRevision) {
 
     public static final String OTHER_TENANTS = "";
-    static final RetentionState NONE =
-            new RetentionState(null, null, Map.of(), null, List.of(), false);
+    static final RetentionState NONE = new RetentionState(null, null, Map.of(), null, List.of(), 0);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -92,6 +92,11 @@ public record RetentionState(
         return policies.getOrDefault(tenant.value(), policies.get(OTHER_TENANTS));
     }
 
+    /** Whether a pass has started the holds that the upgrade to this version needs. */
+    public boolean isUpgraded() {
+        return queryRevision >= ChangedQueries.REVISION;
+    }
+
     /** Whether a tenant is known to have appeared since the last pass. */
     public boolean isNew(TenantId tenant) {
         return tenants != null && !tenants.contains(tenant);
@@ -107,15 +112,16 @@ public record RetentionState(
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(time, lastPass, policies, tenants, holds, isUpgraded);
+        return new RetentionState(time, lastPass, policies, tenants, holds, queryRevision);
     }
 
     public RetentionState withPass(
             Instant time, Map<String, String> newPolicies, Set<TenantId> newTenants) {
-        return new RetentionState(since, time, newPolicies, newTenants, holds, true);
+        return new RetentionState(
+                since, time, newPolicies, newTenants, holds, ChangedQueries.REVISION);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
-        return new RetentionState(since, lastPass, policies, tenants, newHolds, isUpgraded);
+        return new RetentionState(since, lastPass, policies, tenants, newHolds, queryRevision);
     }
 }

@@ -10,6 +10,7 @@ import io.tempo.backend.redaction.Redactions;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.engine.ChangedQueries;
 
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -67,9 +68,9 @@ public final class SchedulerStateJson {
         if (retention.lastPass() != null) {
             node.put("lastPass", retention.lastPass().toString());
         }
-        for (String check : List.of("checkedRules", "checkedVersions", "checkedQueries")) {
-            node.put(check, retention.isUpgraded());
-        }
+        node.put("queryRevision", retention.queryRevision());
+        // Version 0.13 reads this, and would start a hold without it.
+        node.put("checkedQueries", retention.queryRevision() >= ChangedQueries.OF_0_13);
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         if (retention.tenants() != null) {
@@ -105,7 +106,11 @@ public final class SchedulerStateJson {
                         ? Set.copyOf(list(node.path("tenants"), id -> new TenantId(id.asText())))
                         : null,
                 list(node.path("holds"), SchedulerStateJson::hold),
-                node.path("checkedQueries").asBoolean());
+                node.path("queryRevision")
+                        .asInt(
+                                node.path("checkedQueries").asBoolean()
+                                        ? ChangedQueries.OF_0_13
+                                        : 0));
     }
 
     private static RetentionState.Hold hold(JsonNode node) {

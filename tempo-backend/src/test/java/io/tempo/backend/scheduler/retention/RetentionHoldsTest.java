@@ -102,14 +102,19 @@ final class RetentionHoldsTest {
     }
 
     private void loseState() throws IOException {
-        changeState(_ -> new RetentionState(Instant.EPOCH, null, Map.of(), null, List.of(), false));
+        changeState(_ -> new RetentionState(Instant.EPOCH, null, Map.of(), null, List.of(), 0));
     }
 
     /** Makes the state that of version 0.9 to 0.13. */
     private void upgradeFrom(int minor) throws IOException {
         changeState(s ->
                 new RetentionState(
-                        s.since(), s.lastPass(), s.policies(), null, s.holds(), minor > 11));
+                        s.since(),
+                        s.lastPass(),
+                        s.policies(),
+                        null,
+                        s.holds(),
+                        minor > 11 ? 1 : 0));
     }
 
     private void stopFor(Duration outage) throws IOException {
