@@ -47,10 +47,11 @@ public sealed interface BlockJobResult {
     record Damaged(UUID input, String reason) implements BlockJobResult {}
 
     /**
-     * Nothing was merged, because a trace would become too large for one block.
+     * Nothing was merged, because a trace would become too large for one block, or a block has
+     * unknown columns.
      *
-     * @param inputs those with its largest fragments, at least one; the others may be merged
-     * @param reason names the trace and its size
+     * @param inputs those to keep apart, at least one; the others may be merged
+     * @param reason names the trace and its size, or the column
      */
     record Oversized(List<UUID> inputs, String reason) implements BlockJobResult {
 

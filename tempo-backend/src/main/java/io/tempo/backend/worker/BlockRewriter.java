@@ -110,6 +110,7 @@ public final class BlockRewriter {
                 || result instanceof BlockJobResult.Unchanged
                 || result instanceof BlockJobResult.PartlySearched
                 || result instanceof BlockJobResult.Oversized) {
+            metrics.lastSuccess.record(job.kind());
             return result;
         }
         boolean interrupted = Thread.interrupted() || result instanceof BlockJobResult.Returned;
@@ -195,6 +196,12 @@ public final class BlockRewriter {
     private BlockJobResult merge(
             BlockJob job, List<BlockReader> inputs, DropFilter filter, JobMemory memory)
             throws IOException {
+        for (BlockReader input : inputs) {
+            if (job.operation() instanceof BlockJob.Merge && input.rewriteObstacle().isPresent()) {
+                return new BlockJobResult.Oversized(
+                        List.of(input.meta().blockId()), input.rewriteObstacle().get());
+            }
+        }
         // Rewriting a single block joins nothing, and a redaction must not be refused.
         Optional<OversizedTrace> oversized =
                 inputs.size() > 1

@@ -3,6 +3,7 @@ package io.tempo.backend.worker;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.LastSuccessfulJobs;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.BlockMerger;
 
@@ -13,12 +14,16 @@ final class WorkerMetrics {
     final Counter errors;
     final Counter callRetries;
     final Counter badJobs;
+    final LastSuccessfulJobs lastSuccess;
 
     WorkerMetrics(MeterRegistry registry) {
         this.registry = registry;
         this.badJobs =
                 registry.counter(
                         "tempo_backend_worker_bad_jobs_received_total", "status", "invalid");
+        this.lastSuccess =
+                new LastSuccessfulJobs(
+                        "tempo_backend_worker_last_successful_job_timestamp_seconds", registry);
         this.errors = registry.counter("tempodb_compaction_errors_total");
         this.callRetries = registry.counter("tempo_backend_worker_call_retries_total");
     }

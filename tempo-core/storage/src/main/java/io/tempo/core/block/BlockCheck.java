@@ -174,8 +174,9 @@ public final class BlockCheck {
         if (outsideRange > 0) {
             damage.add(
                     ("%smeta.json: %d traces are outside its hashRange %s, so queries can miss"
-                         + " them; remove that key, and delete the tenant's index.pb.zst and"
-                         + " index.json.gz while no query-frontend or backend-scheduler runs")
+                         + " them; remove that key, and delete the tenant's index.pb.zst,"
+                         + " index.json.gz and any index.v2.zst while no query-frontend or"
+                         + " backend-scheduler runs")
                             .formatted(name, outsideRange, meta.hashRange().toText()));
         }
         // Other writers may state one too many.

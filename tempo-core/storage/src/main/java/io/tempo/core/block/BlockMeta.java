@@ -7,6 +7,7 @@ import io.tempo.core.model.HashRange;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -38,6 +39,7 @@ import java.util.UUID;
  * @param recordedOrigin as a rewrite has recorded it; see {@link BlockOrigin#of}
  * @param hasPossibleDuplicates whether a retry may have stored some of its spans on another replica
  *     too. Only one of the two copies need be marked; a rewrite that removes duplicates clears it
+ * @param options Tempo's, which name optional columns; a rewrite drops both
  */
 public record BlockMeta(
         String format,
@@ -59,7 +61,8 @@ public record BlockMeta(
         HashRange hashRange,
         String retentionApplied,
         BlockOrigin recordedOrigin,
-        boolean hasPossibleDuplicates) {
+        boolean hasPossibleDuplicates,
+        Map<String, String> options) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -79,6 +82,7 @@ public record BlockMeta(
         replaces = PackedIds.pack(replaces);
         bloomChecksums = List.copyOf(bloomChecksums);
         retentionApplied = NAMES.intern(retentionApplied);
+        options = Map.copyOf(options);
     }
 
     /** A block without the facts that only a rewrite records. */
@@ -120,7 +124,8 @@ public record BlockMeta(
                 hashRange,
                 "",
                 BlockOrigin.UNKNOWN,
-                false);
+                false,
+                Map.of());
     }
 
     /** A block that takes the place of no others. */
@@ -238,6 +243,7 @@ public record BlockMeta(
                 range,
                 retentionApplied,
                 recordedOrigin,
-                hasPossibleDuplicates);
+                hasPossibleDuplicates,
+                options);
     }
 }

@@ -19,7 +19,10 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * {@code meta.json} to and from {@link BlockMeta}. Keys that are not known are ignored; numbers
@@ -75,6 +78,9 @@ public final class BlockMetaJson {
         }
         if (meta.hasPossibleDuplicates()) {
             node.put("possibleDuplicates", true);
+        }
+        if (!meta.options().isEmpty()) {
+            new TreeMap<>(meta.options()).forEach(node.putObject("options")::put);
         }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
@@ -149,7 +155,10 @@ public final class BlockMetaJson {
                 HashRange.ofText(node.path("hashRange").asText()),
                 node.path("retentionApplied").asText(""),
                 BlockOrigin.ofText(node.path("origin").asText()),
-                node.path("possibleDuplicates").asBoolean());
+                node.path("possibleDuplicates").asBoolean(),
+                node.path("options")
+                        .propertyStream()
+                        .collect(Collectors.toMap(Map.Entry::getKey, e -> e.getValue().asText())));
     }
 
     private static String format(JsonNode node) {

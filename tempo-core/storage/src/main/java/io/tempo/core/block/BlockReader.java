@@ -10,13 +10,16 @@ import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.SchemaNode;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Reads one block. Thread-safe; the tables that it gives are not. It keeps the footer, and the last
@@ -24,6 +27,9 @@ import java.util.stream.IntStream;
  * kept in a {@link ColumnCache}. It has nothing to close.
  */
 public final class BlockReader {
+
+    /** The columns of Tempo's option {@code minhash}, which it computes from a trace's structure. */
+    private static final String FINGERPRINTS = "Similarity";
 
     /** Of a block that is opened without a cache to share with others. */
     private static final long OWN_CACHE_BYTES = 1 << 26;
@@ -106,7 +112,7 @@ public final class BlockReader {
     /**
      * Refuses a file whose leaves are not exactly those of its version and of the meta's dedicated
      * columns: it would be read wrongly without notice. vParquet3 files differ among themselves, so
-     * there only what is needed is looked for.
+     * there only what is needed is looked for. Further top-level fields may follow the known ones.
      */
     private static void checkLeaves(BlockMeta meta, BlockVersion version, BlockSchema schema)
             throws IOException {
@@ -121,8 +127,9 @@ public final class BlockReader {
         }
         int found = schema.parquet().leaves().size();
         if (version != BlockVersion.VPARQUET3 && found != expected.size()) {
+            List<String> appended = appendedFields(version, schema.parquet());
             for (Leaf leaf : schema.parquet().leaves()) {
-                if (expected.stream().noneMatch(e -> e.path().equals(leaf.path()))) {
+                if (!appended.contains(leaf.path().split("\\.", 2)[0]) && expected.stream().noneMatch(e -> e.path().equals(leaf.path()))) {
                     throw new IOException(
                             "the file has the column "
                                     + leaf.path()
@@ -130,6 +137,28 @@ public final class BlockReader {
                 }
             }
         }
+    }
+
+    /** The top-level fields of a file after the last one that its version has. */
+    private static List<String> appendedFields(BlockVersion version, ParquetSchema file) {
+        List<String> known = fields(BlockSchema.of(version, List.of()).parquet());
+        return fields(file).reversed().stream().takeWhile(name -> !known.contains(name)).toList().reversed();
+    }
+
+    private static List<String> fields(ParquetSchema schema) {
+        return schema.root().children().stream().map(SchemaNode::name).toList();
+    }
+
+    /**
+     * Why the block must not be rewritten; empty if it may be. A rewrite drops the columns that this
+     * version does not know, which loses nothing only if they are derived from the spans.
+     */
+    public Optional<String> rewriteObstacle() {
+        return Stream.concat(appendedFields(meta.version(), file.schema()).stream(), file.skippedFields().stream())
+                .filter(field -> !field.equals(FINGERPRINTS))
+                .findFirst()
+                .map(field -> "block %s has the column %s, which this version does not know and would lose; rewrite the block with the program that wrote it"
+                        .formatted(name, field));
     }
 
     public BlockMeta meta() {

@@ -13,6 +13,7 @@ import java.io.OutputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Writes a block of any size: sorted traces are {@linkplain #add added} piece by piece, {@link
@@ -269,7 +270,8 @@ public final class BlockWriter implements AutoCloseable {
                 written.hashRange(spec.tenantId()),
                 lineage == null ? "" : lineage.retentionApplied(),
                 lineage == null ? BlockOrigin.UNKNOWN : lineage.origin(),
-                lineage == null ? hasPossibleDuplicates : lineage.hasPossibleDuplicates());
+                lineage == null ? hasPossibleDuplicates : lineage.hasPossibleDuplicates(),
+                Map.of());
     }
 
     private Instant within(long unixNanos) {

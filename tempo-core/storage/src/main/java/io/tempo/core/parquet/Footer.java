@@ -27,8 +27,10 @@ import java.util.List;
  * @param size bytes of the footer, without the eight bytes after it
  * @param keys those of its key-value metadata
  * @param createdBy the program that wrote the file; "" if it does not say
+ * @param skippedFields the top-level fields after those of the schema, which cannot be read
  */
-record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, List<String> keys, String createdBy) {
+record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, List<String> keys, String createdBy,
+        List<String> skippedFields) {
 
     private static final int BYTES_PER_CHUNK = 140;
 
@@ -134,6 +136,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, 
         if (metadata.isSetEncryption_algorithm()) {
             throw new MalformedException("the file is encrypted, which is not supported");
         }
+        List<String> skipped = SchemaElements.removeUnsupportedFields(metadata);
         ParquetSchema schema = schemas.of(metadata.getSchema());
         List<RowGroup> groups = metadata.getRow_groups();
         int[] rows = new int[groups.size()];
@@ -167,7 +170,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, 
                         ? metadata.getKey_value_metadata().stream().map(KeyValue::getKey).toList()
                         : List.of();
         String createdBy = metadata.isSetCreated_by() ? metadata.getCreated_by() : "";
-        return new Footer(schema, rows, chunks, size, keys, createdBy);
+        return new Footer(schema, rows, chunks, size, keys, createdBy, skipped);
     }
 
     private static ChunkMeta chunk(

@@ -76,6 +76,11 @@ public final class ParquetFile {
         return file;
     }
 
+    /** The top-level fields that {@link #schema} lacks: the first with an unsupported type, and all later ones. */
+    public List<String> skippedFields() {
+        return footer.skippedFields();
+    }
+
     /**
      * Another view of the same file: it shares the footer and what is kept in the cache, and has
      * bytes read ahead and a count of bytes read of its own. Costs nothing.

@@ -9,11 +9,13 @@ import io.tempo.core.parquet.schema.SchemaNode;
 
 import org.apache.parquet.format.ConvertedType;
 import org.apache.parquet.format.FieldRepetitionType;
+import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.IntType;
 import org.apache.parquet.format.ListType;
 import org.apache.parquet.format.LogicalType;
 import org.apache.parquet.format.MapType;
 import org.apache.parquet.format.MicroSeconds;
+import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.SchemaElement;
 import org.apache.parquet.format.StringType;
 import org.apache.parquet.format.TimeUnit;
@@ -21,10 +23,14 @@ import org.apache.parquet.format.TimestampType;
 import org.apache.parquet.format.Type;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 
 /** A schema as a footer has it: its nodes depth first, each with its number of children. */
 final class SchemaElements {
+
+    private static final Set<Type> UNSUPPORTED = EnumSet.of(Type.INT96, Type.FLOAT, Type.FIXED_LEN_BYTE_ARRAY);
 
     private SchemaElements() {}
 
@@ -124,6 +130,41 @@ final class SchemaElements {
         } catch (IllegalArgumentException e) {
             throw new MalformedException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Removes the first top-level field that has a column of an unsupported type, and all after it.
+     * The columns before them keep their positions, and so stay readable.
+     *
+     * @return the names of the removed fields
+     */
+    static List<String> removeUnsupportedFields(FileMetaData footer) {
+        List<SchemaElement> elements = footer.getSchema();
+        List<Integer> starts = new ArrayList<>();
+        int kept = -1;
+        long open = 0;
+        for (int i = 1; i < elements.size(); i++, open--) {
+            if (open == 0) {
+                starts.add(i);
+                open = 1;
+            }
+            SchemaElement element = elements.get(i);
+            open += element.isSetType() ? 0 : Math.max(0, element.getNum_children());
+            if (kept < 0 && UNSUPPORTED.contains(element.getType())) {
+                kept = starts.size() - 1;
+            }
+        }
+        if (kept <= 0 || starts.size() != elements.getFirst().getNum_children()) {
+            return List.of();
+        }
+        List<String> removed = starts.stream().skip(kept).map(i -> elements.get(i).getName()).toList();
+        elements.subList(starts.get(kept), elements.size()).clear();
+        elements.getFirst().setNum_children(kept);
+        int leaves = (int) elements.stream().skip(1).filter(SchemaElement::isSetType).count();
+        for (RowGroup group : footer.getRow_groups()) {
+            group.setColumns(group.getColumns().stream().limit(leaves).toList());
+        }
+        return removed;
     }
 
     private static List<SchemaNode> children(

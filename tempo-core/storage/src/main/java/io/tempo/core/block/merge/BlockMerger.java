@@ -106,6 +106,9 @@ public final class BlockMerger {
         List<MergeInput> open = new ArrayList<>();
         RowGroupNames.OfMerge names = new RowGroupNames.OfMerge();
         for (BlockReader input : inputs) {
+            if (input.rewriteObstacle().isPresent()) {
+                throw new IOException(input.rewriteObstacle().get());
+            }
             open.add(new MergeInput(input, spec, schema, filter, names));
         }
         try {

@@ -2,7 +2,7 @@ package io.tempo.core.parquet.schema;
 
 /**
  * How values of a leaf lie on disk: the types of Parquet that trace blocks use. FLOAT, INT96 and
- * FIXED_LEN_BYTE_ARRAY are refused when a footer is read.
+ * FIXED_LEN_BYTE_ARRAY cannot be read; see {@link io.tempo.core.parquet.ParquetFile#skippedFields}.
  */
 public enum PhysicalType {
     BOOLEAN,

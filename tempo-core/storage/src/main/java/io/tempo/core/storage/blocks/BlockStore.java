@@ -79,6 +79,7 @@ public final class BlockStore implements AutoCloseable {
 
     static final String TENANT_INDEX_PROTOBUF = "index.pb.zst";
     static final String TENANT_INDEX_JSON = "index.json.gz";
+    static final String TENANT_INDEX_V2 = "index.v2.zst";
 
     private static final int READER_OVERHEAD_BYTES = 1024;
 
@@ -592,6 +593,21 @@ public final class BlockStore implements AutoCloseable {
             write(protobuf, index, TenantIndexCodec::writeProtobuf);
             write(json, index, TenantIndexCodec::writeJson);
         }
+    }
+
+    /**
+     * Deletes the third index of Tempo 3.2, which it prefers to the other two, however old it is.
+     * Call it before {@link #writeIndex}.
+     */
+    void deleteV2Index(TenantId tenant, TenantIndex next) throws IOException {
+        try {
+            if (next.blocks().isEmpty() && readIndex(tenant).blocks().isEmpty()) {
+                return;
+            }
+        } catch (NoSuchObjectException | DamagedBlockException notATenant) {
+            return;
+        }
+        objects.delete(tenant.value() + '/' + TENANT_INDEX_V2);
     }
 
     /** The folder may be another program's, with a file of the same name. */

@@ -121,6 +121,10 @@ final class TenantIndexCodec {
             trees.writeValue(json, node);
         }
         json.writeEndArray();
+        if (!index.noCompact().isEmpty()) {
+            json.writeFieldName("noCompact");
+            trees.writeValue(json, index.noCompact());
+        }
         json.writeEndObject();
     }
 

@@ -56,6 +56,9 @@ final class TenantIndexProtobuf {
                             .setCompactedTime(timestamp(block.compactedTime()))
                             .build());
         }
+        for (UUID block : index.noCompact()) {
+            out.writeBytes(Index.NO_COMPACT_FIELD_NUMBER, bytes(List.of(block)));
+        }
         for (String damage : index.damaged()) {
             out.writeString(Index.DAMAGED_FIELD_NUMBER, damage);
         }
@@ -98,6 +101,7 @@ final class TenantIndexProtobuf {
         if (meta.recordedOrigin() != BlockOrigin.UNKNOWN) {
             message.setOrigin(meta.recordedOrigin().text());
         }
+        message.putAllOptions(meta.options());
         if (meta.hasPossibleDuplicates()) {
             message.setPossibleDuplicates(true);
         }
@@ -176,7 +180,7 @@ final class TenantIndexProtobuf {
         if (in.getTotalBytesRead() >= TenantIndexCodec.MAX_BYTES) {
             throw new DamagedBlockException("it has more than " + TenantIndexCodec.MAX_BYTES + " bytes");
         }
-        return new TenantIndex(instant(createdAt), new TenantBlocks(live, compacted), damaged);
+        return new TenantIndex(instant(createdAt), new TenantBlocks(live, compacted), damaged, List.of());
     }
 
     private static CompactedBlock compacted(
@@ -231,7 +235,8 @@ final class TenantIndexProtobuf {
                 HashRange.ofText(meta.getHashRange()),
                 meta.getRetentionApplied(),
                 BlockOrigin.ofText(meta.getOrigin()),
-                meta.getPossibleDuplicates());
+                meta.getPossibleDuplicates(),
+                meta.getOptionsMap());
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

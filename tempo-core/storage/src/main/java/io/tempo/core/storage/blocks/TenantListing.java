@@ -31,9 +31,11 @@ public final class TenantListing {
                     BlockStore.DATA,
                     BlockStore.FIRST_BLOOM,
                     BlockStore.SUCCESSOR,
-                    BlockStore.RESTORED);
+                    BlockStore.RESTORED,
+                    BlockStore.NO_COMPACT_FLAG);
 
     private final Map<UUID, Folder> folders = new HashMap<>();
+    private boolean hasV2Index;
 
     private static final class Folder {
         /** Bit {@code i} is set if the folder has object {@code i} of {@link #NOTED}. */
@@ -64,6 +66,7 @@ public final class TenantListing {
         int slash = object.key().indexOf('/', from);
         UUID id = slash < 0 ? null : BlockStore.uuid(object.key().substring(from, slash));
         if (id == null) {
+            hasV2Index |= object.key().substring(from).equals(BlockStore.TENANT_INDEX_V2);
             return;
         }
         Folder folder = folders.computeIfAbsent(id, _ -> new Folder());
@@ -106,6 +109,11 @@ public final class TenantListing {
     boolean has(UUID block, String name) {
         Folder folder = folders.get(block);
         return folder != null && folder.has(name);
+    }
+
+    /** Whether the tenant has a {@value BlockStore#TENANT_INDEX_V2}. */
+    boolean hasV2Index() {
+        return hasV2Index;
     }
 
     /** The bytes of a block's data file; -1 if it has none. */

@@ -68,8 +68,9 @@ final class TenantPoll {
      *
      * @param damaged what is wrong with blocks that had to be left out, one text each
      * @param seenChanges the {@link BlockList#changeCount} up to which own changes are in it
+     * @param listing null in the result of {@link #poll}
      */
-    record Result(TenantBlocks blocks, List<String> damaged, long seenChanges) {}
+    record Result(TenantBlocks blocks, List<String> damaged, long seenChanges, TenantListing listing) {}
 
     /**
      * Tells which of this process's changes a tenant index includes, without comparing the clocks of
@@ -135,7 +136,7 @@ final class TenantPoll {
                 if (isCurrent || !settings.fallback()) {
                     metrics.builder(tenant, false);
                     return new Result(
-                            stored.blocks(), stored.damaged(), indexes.get(tenant).seenChanges);
+                            stored.blocks(), stored.damaged(), indexes.get(tenant).seenChanges, null);
                 }
             } catch (IOException e) {
                 if (!settings.fallback()) {
@@ -155,8 +156,14 @@ final class TenantPoll {
             LOG.atLevel(indexError instanceof NoSuchObjectException ? Level.DEBUG : Level.WARN)
                     .log("no index of tenant {}, listed its blocks: {}", tenant, FileFailure.describe(indexError));
         }
-        tidyUp(tenant, new TenantIndex(began, found.blocks, found.damaged), found.seenChanges);
-        return found;
+        List<UUID> noCompact =
+                found.listing.having(BlockStore.NO_COMPACT_FLAG).stream()
+                        .filter(found.blocks::isLive)
+                        .sorted()
+                        .toList();
+        tidyUp(tenant, new TenantIndex(began, found.blocks, found.damaged, noCompact), found);
+        // The results of all tenants are kept until the poll ends; their listings need not be.
+        return new Result(found.blocks, found.damaged, found.seenChanges, null);
     }
 
     /** Lets first polls use a fresh index; see {@link BlockListPoller#startFromFreshIndexes}. */
@@ -231,7 +238,7 @@ final class TenantPoll {
                 }
                 IncompleteBlocks.suspects(objects, blocks)
                         .forEach(block -> reportIfIncomplete(tenant, block, found));
-                return new Result(blocks, List.copyOf(found.damaged), changeCount);
+                return new Result(blocks, List.copyOf(found.damaged), changeCount, objects);
             }
             known = blocks;
         }
@@ -318,10 +325,13 @@ final class TenantPoll {
     }
 
     /** What is done for others: where it fails, what was found is as true. */
-    private void tidyUp(TenantId tenant, TenantIndex found, long changeCount) {
+    private void tidyUp(TenantId tenant, TenantIndex found, Result listed) {
         try {
+            if (listed.listing.hasV2Index()) {
+                store.deleteV2Index(tenant, found);
+            }
             store.writeIndex(tenant, found);
-            remember(tenant, found, changeCount);
+            remember(tenant, found, listed.seenChanges);
         } catch (IOException e) {
             metrics.indexError(tenant);
             LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));

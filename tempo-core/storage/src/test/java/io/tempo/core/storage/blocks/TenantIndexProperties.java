@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.zip.GZIPInputStream;
@@ -183,7 +184,8 @@ class TenantIndexProperties {
                 random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)),
                 random.nextBoolean() ? "" : "%016x:01".formatted(random.nextLong()),
                 BlockOrigin.values()[random.nextInt(BlockOrigin.values().length)],
-                random.nextInt(4) == 0);
+                random.nextInt(4) == 0,
+                random.nextBoolean() ? Map.of() : Map.of("minhash", "v1", "other", ""));
     }
 
     private static Instant time(Random random) {
