@@ -15,16 +15,17 @@ import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanRejection;
+import io.tempo.core.otlp.SpanTimeCheck;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -211,6 +212,10 @@ public final class Distributor {
                     "the request is not a valid OTLP message: " + e.getMessage());
         }
         request.discarded().forEach(batch::addRejection);
+        Duration grace = limits.apply(tenant).creationGracePeriod();
+        if (grace.isPositive()) {
+            batch = SpanTimeCheck.apply(batch, Instant.now().plus(grace));
+        }
         return new Push(new Attempts(tenant, batch, length, services.received(tenant, batch), "span"), transport, began);
     }
 
@@ -237,20 +242,20 @@ public final class Distributor {
                 return attempts.bytes == 0 ? Receipt.ALL : NO_SPANS;
             }
             if (attempts.limitRate()) {
-                metrics.received(attempts.tenant, attempts.bytes, spans);
+                metrics.received(attempts.tenant, attempts.bytes, spans, attempts.batch.traceCount());
             }
             Receipt receipt = attempts.store();
             pushes.succeeded();
             transport.accepted().increment(spans - receipt.rejectedSpans());
             transport.refused().increment(receipt.rejectedSpans());
-            metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
+            metrics.pushed(attempts.tenant, System.nanoTime() - beganNanos);
             return receipt;
         }
 
         /** Counts and logs the failure of the last attempt as a refusal, and returns it. */
         RequestException refuse(RequestException failure) {
             transport.refused().increment(attempts.spans);
-            metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
+            metrics.pushed(attempts.tenant, System.nanoTime() - beganNanos);
             attempts.counts.refusedAll(failure.getMessage(), attempts.reason(failure));
             attempts.discard(failure);
             warnings.warn(
@@ -311,6 +316,9 @@ public final class Distributor {
                     metrics.discarded(tenant, rejection.reason().label(), rejection.spans());
                 }
                 if (batch.spanCount() == 0) {
+                    if (batch.rejections().stream().allMatch(SpanTimeCheck::hasCaused)) {
+                        return receipt(PushResult.ALL_STORED); // as Tempo, which reports a success
+                    }
                     throw new RequestException(
                             Status.Code.INVALID_ARGUMENT, batch.rejections().getFirst().example());
                 }

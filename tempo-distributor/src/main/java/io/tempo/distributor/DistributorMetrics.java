@@ -1,6 +1,7 @@
 package io.tempo.distributor;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -10,19 +11,19 @@ import io.tempo.core.otlp.AttributeTruncation;
 import io.tempo.core.tasks.Outcomes;
 
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** The distributor's counters, under the names that Tempo's dashboards use. */
 final class DistributorMetrics {
 
     private final MeterRegistry registry;
-    final Timer pushDuration;
     private final Map<TenantId, PerTenant> tenants = RecentTenants.newMap();
 
-    private record PerTenant(Counter ingressBytes, Counter receivedBytes, Counter receivedSpans) {}
+    private record PerTenant(Counter ingressBytes, Counter receivedBytes, Counter receivedSpans,
+            Counter receivedTraces, DistributionSummary pushBytes, Timer pushDuration) {}
 
     DistributorMetrics(MeterRegistry registry) {
         this.registry = registry;
-        pushDuration = Histograms.timer("tempo_distributor_push_duration_seconds").register(registry);
     }
 
     /**
@@ -53,10 +54,16 @@ final class DistributorMetrics {
         of(tenant).ingressBytes.increment(bytes);
     }
 
-    void received(TenantId tenant, int bytes, int spans) {
+    void pushed(TenantId tenant, long nanos) {
+        of(tenant).pushDuration.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    void received(TenantId tenant, int bytes, int spans, int traces) {
         PerTenant counters = of(tenant);
         counters.receivedBytes.increment(bytes);
         counters.receivedSpans.increment(spans);
+        counters.receivedTraces.increment(traces);
+        counters.pushBytes.record(bytes);
     }
 
     void truncated(TenantId tenant, AttributeTruncation.Cut cut) {
@@ -79,6 +86,15 @@ final class DistributorMetrics {
                 registry.counter(
                         "tempo_distributor_bytes_received_total", "tenant", tenant.value()),
                 registry.counter(
-                        "tempo_distributor_spans_received_total", "tenant", tenant.value()));
+                        "tempo_distributor_spans_received_total", "tenant", tenant.value()),
+                registry.counter(
+                        "tempo_distributor_received_traces_total", "tenant", tenant.value()),
+                DistributionSummary.builder("tempo_distributor_push_bytes")
+                        .tag("tenant", tenant.value())
+                        .serviceLevelObjectives(1 << 10, 1 << 12, 1 << 14, 1 << 16, 1 << 18, 1 << 20, 1 << 22, 1 << 24)
+                        .register(registry),
+                Histograms.timer("tempo_distributor_push_duration_seconds")
+                        .tag("tenant", tenant.value())
+                        .register(registry));
     }
 }

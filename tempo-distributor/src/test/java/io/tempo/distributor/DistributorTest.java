@@ -23,9 +23,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayOutputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -139,6 +141,49 @@ class DistributorTest {
                         "prompt of service b",
                         "from 101 to 100 bytes",
                         "distributor.max_attribute_bytes");
+    }
+
+    @Test
+    void aGracePeriodDiscardsSpansOfTheFutureAndWithANegativeDuration() throws Exception {
+        distributor =
+                new Distributor(
+                        sink,
+                        _ ->
+                                new IngestionLimits(
+                                        1 << 30, 1 << 30, true, 100, 1, Duration.ofHours(1)),
+                        ConfigLoader.fromYaml("").distributor(),
+                        registry);
+        Span inTime = spanBetween(1, 30, 31);
+        Span endsLate = spanBetween(2, 0, 120);
+        Span reversed = spanBetween(3, 0, -1);
+
+        assertThat(ingest(request("a", inTime, endsLate, reversed)).rejectedSpans()).isEqualTo(2);
+        assertThat(ingest(request("a", endsLate)).rejectedSpans()).isOne();
+
+        assertThat(sink.pushes).singleElement().matches(push -> push.batch().spanCount() == 1);
+        Map.of("too_far_in_future", 2.0, "invalid_duration", 1.0)
+                .forEach((reason, spans) ->
+                        assertThat(
+                                        registry.get("tempo_discarded_spans_total")
+                                                .tag("reason", reason)
+                                                .counter()
+                                                .count())
+                                .isEqualTo(spans));
+        assertThat(
+                        registry.get("tempo_distributor_push_duration_seconds")
+                                .tag("tenant", TENANT.value())
+                                .timer()
+                                .count())
+                .isEqualTo(2);
+    }
+
+    /** A span whose times are so many minutes from now. */
+    private static Span spanBetween(int id, long start, long end) {
+        long now = System.currentTimeMillis() * 1_000_000;
+        return Requests.span(16, id).toBuilder()
+                .setStartTimeUnixNano(now + Duration.ofMinutes(start).toNanos())
+                .setEndTimeUnixNano(now + Duration.ofMinutes(end).toNanos())
+                .build();
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.tempo.core.overrides.Overrides;
 import io.tempo.distributor.IngestionLimits;
 import io.tempo.livestore.TenantPolicy;
 import io.tempo.querier.api.request.QueryLimits;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -46,7 +47,8 @@ record TenantSettings(
                 ingestion.burstSizeBytes(),
                 ingestion.retryInfoEnabled(),
                 limits(tenant).maxAttributeBytes(),
-                ingestion.rateStrategy() == RateStrategy.GLOBAL ? distributors.getAsInt() : 1);
+                ingestion.rateStrategy() == RateStrategy.GLOBAL ? distributors.getAsInt() : 1,
+                ingestion.creationGracePeriod().orElse(Duration.ZERO));
     }
 
     QueryLimits queryLimits(TenantId tenant) {
@@ -60,7 +62,8 @@ record TenantSettings(
                 cutsTraces ? limits.global().maxBytesPerTrace() : 0,
                 limits.read().maxBytesPerTagValuesQuery(),
                 limits.read().maxConditionGroupsPerTagQuery(),
-                limits.read().leftPadTraceIds());
+                limits.read().leftPadTraceIds(),
+                limits.read().metricsExtrapolate().orElse(false));
     }
 
     @Override

@@ -142,7 +142,7 @@ public record ProcessorSettings(
             MetricsGeneratorConfig.ServiceGraphs all, Limits.ServiceGraphs own) {
         return new MetricsGeneratorConfig.ServiceGraphs(
                 all.waitForOtherHalf(),
-                all.maxItems(),
+                own.maxItems().map(Math::toIntExact).orElse(all.maxItems()),
                 either(own.histogramBuckets(), all.histogramBuckets()),
                 names(either(own.dimensions(), all.dimensions())),
                 own.enableClientServerPrefix().orElse(all.enableClientServerPrefix()),

@@ -38,6 +38,9 @@ final class SpanMultiplier {
 
     double of(SpanFields span) {
         if (traceState && span.traceStateLength > 0) {
+            if (TraceState.hasZeroCount(span.bytes, span.traceStateOffset, span.traceStateLength)) {
+                return 0;
+            }
             long threshold =
                     TraceState.threshold(span.bytes, span.traceStateOffset, span.traceStateLength);
             if (threshold >= 0) {

@@ -190,7 +190,14 @@ class SpanMetricsTest {
                                 0,
                                 "broken",
                                 1,
-                                span -> span.setTraceState("ot=th:zz")));
+                                span -> span.setTraceState("ot=th:zz"))
+                        .span(
+                                SPAN_KIND_SERVER,
+                                7,
+                                0,
+                                "state",
+                                9,
+                                span -> span.setTraceState("ot=th:8;zc:1")));
 
         assertThat(run.series(CALLS))
                 .isEqualTo(

@@ -435,7 +435,7 @@ class IncompleteResultsTest {
         String text = result.at("/content/0/text").asText();
         String what = name + arguments;
         if (result.has("isError")) {
-            softly.assertThat(name).as("%s: %s", what, text).isEqualTo("trace-diff");
+            softly.assertThat(name).as("%s: %s", what, text).isEqualTo("traces-diff");
             checkSign(what, text);
             return;
         }

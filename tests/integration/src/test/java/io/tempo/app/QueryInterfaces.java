@@ -155,7 +155,7 @@ record QueryInterfaces(
                         object().put("trace_id", trace),
                         object().put("trace_id", "last")),
                 tool(
-                        "trace-diff",
+                        "traces-diff",
                         object().put("base_trace_id", trace).put("compare_trace_id", trace)),
                 tool("get-attribute-names", object()),
                 tool("get-attribute-values", object().put("name", FIELD)),

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.backend.job.JobKind;
+import io.tempo.backend.job.LastSuccessfulJobs;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tasks.Outcomes;
@@ -27,6 +28,7 @@ public final class SchedulerMetrics {
     private static final String REDACTIONS_WAITING = PREFIX + "redactions_waiting";
 
     private final MeterRegistry registry;
+    private final LastSuccessfulJobs lastSuccess;
     private final Map<String, AtomicLong> gauges = new ConcurrentHashMap<>();
     private final Timer retention;
     public final Counter retentionErrors;
@@ -41,6 +43,8 @@ public final class SchedulerMetrics {
 
     public SchedulerMetrics(MeterRegistry registry) {
         this.registry = registry;
+        this.lastSuccess =
+                new LastSuccessfulJobs(PREFIX + "last_successful_job_timestamp_seconds", registry);
         this.retention =
                 Timer.builder("tempodb_retention_duration_seconds")
                         .serviceLevelObjectives(Histograms.seconds(.25, .5, 1, 2, 4, 8))
@@ -104,6 +108,7 @@ public final class SchedulerMetrics {
             return;
         }
         count("jobs_completed_total", end.job().tenant(), end.job().kind());
+        lastSuccess.record(end.job().kind());
         Duration took = Duration.between(end.job().began(), end.ended());
         Histograms.timer(PREFIX + "job_duration_seconds")
                 .tag("job_type", end.job().kind().label())

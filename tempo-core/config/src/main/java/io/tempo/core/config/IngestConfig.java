@@ -17,6 +17,7 @@ public record IngestConfig(Kafka kafka) {
      * @param consumerGroup "" for each component's own; {@code <partition>} stands for the
      *     partition
      * @param producerMaxRecordSizeBytes larger records are split
+     * @param producerLinger how long a batch waits for more records; a push waits as long
      * @param producerMaxBufferedBytes 0 for no limit
      * @param producerCompression "" for the client's preference
      * @param consumerGroupLagMetricUpdateInterval zero for never
@@ -40,6 +41,7 @@ public record IngestConfig(Kafka kafka) {
             int autoCreateTopicDefaultPartitions,
             int writePartitions,
             int producerMaxRecordSizeBytes,
+            Duration producerLinger,
             long producerMaxBufferedBytes,
             String producerCompression,
             Duration consumerGroupLagMetricUpdateInterval) {

@@ -37,6 +37,8 @@ public record Limits(
      * @param tenantShardSize partitions of the span log that the tenant writes to; 0 for all
      * @param maxAttributeBytes 0 for {@code distributor.max_attribute_bytes}
      * @param retryInfoEnabled whether a refused client is told when to come again
+     * @param creationGracePeriod how far in the future a span may start or end; empty or zero for
+     *     no limit
      */
     public record Ingestion(
             RateStrategy rateStrategy,
@@ -46,7 +48,8 @@ public record Limits(
             int maxGlobalTracesPerUser,
             int tenantShardSize,
             int maxAttributeBytes,
-            boolean retryInfoEnabled) {
+            boolean retryInfoEnabled,
+            Optional<Duration> creationGracePeriod) {
 
     }
 
@@ -56,13 +59,15 @@ public record Limits(
      * @param maxBytesPerTagValuesQuery of an answer; 0 for no limit
      * @param maxSearchDuration zero for {@code query_frontend.search.max_duration}
      * @param maxMetricsDuration zero for {@code query_frontend.metrics.max_duration}
+     * @param metricsExtrapolate the default of the hint {@code extrapolate}
      */
     public record Read(
             int maxBytesPerTagValuesQuery,
             int maxConditionGroupsPerTagQuery,
             Duration maxSearchDuration,
             Duration maxMetricsDuration,
-            boolean leftPadTraceIds) {
+            boolean leftPadTraceIds,
+            Optional<Boolean> metricsExtrapolate) {
 
     }
 
@@ -138,6 +143,7 @@ public record Limits(
 
     /** Replaces {@link MetricsGeneratorConfig.ServiceGraphs}. */
     public record ServiceGraphs(
+            Optional<Long> maxItems,
             List<Double> histogramBuckets,
             List<String> dimensions,
             List<String> peerAttributes,

@@ -118,7 +118,10 @@ public final class SpanWeights {
         int at = 2 * states.ids()[span];
         if (ofStates[at] == 0) {
             byte[] state = states.strings().get(at / 2);
-            long threshold = TraceState.threshold(state, 0, state.length);
+            long threshold =
+                    TraceState.hasZeroCount(state, 0, state.length)
+                            ? 0
+                            : TraceState.threshold(state, 0, state.length);
             double weight = threshold < 0 ? NONE : TraceState.adjustedCount(threshold);
             long drawn = threshold < 0 ? -1 : TraceState.randomValue(state, 0, state.length);
             // The random values of the spans that were kept are uniform from the threshold on.

@@ -19,12 +19,20 @@ public final class TraceState {
 
     /** The rejection threshold {@code th}; -1 if it is missing or invalid. */
     public static long threshold(byte[] utf8, int offset, int length) {
-        return value(utf8, offset, offset + length, "th:", 1);
+        return value(utf8, offset, offset + length, "th:", 1, DIGITS);
     }
 
     /** The explicit random value {@code rv}; -1 if it is missing or invalid. */
     public static long randomValue(byte[] utf8, int offset, int length) {
-        return value(utf8, offset, offset + length, "rv:", DIGITS);
+        return value(utf8, offset, offset + length, "rv:", DIGITS, DIGITS);
+    }
+
+    /**
+     * Whether it has Tempo's {@code zc:1}: the span was kept besides the sample, and stands for no
+     * others.
+     */
+    public static boolean hasZeroCount(byte[] utf8, int offset, int length) {
+        return value(utf8, offset, offset + length, "zc:1", 0, 0) == 0;
     }
 
     /** The number of spans that one sampled span stands for. */
@@ -32,7 +40,8 @@ public final class TraceState {
         return RANGE / (RANGE - threshold);
     }
 
-    private static long value(byte[] b, int offset, int end, String key, int fewestDigits) {
+    private static long value(
+            byte[] b, int offset, int end, String key, int fewestDigits, int mostDigits) {
         for (int member = offset; member < end; member = indexOf(b, member, end, ',') + 1) {
             int from = member;
             int to = indexOf(b, member, end, ',');
@@ -45,7 +54,11 @@ public final class TraceState {
             if (startsWith(b, from, to, "ot=")) {
                 for (int part = from + 3; part < to; part = indexOf(b, part, to, ';') + 1) {
                     if (startsWith(b, part, to, key)) {
-                        return hex(b, part + key.length(), indexOf(b, part, to, ';'), fewestDigits);
+                        int last = indexOf(b, part, to, ';');
+                        int digits = last - part - key.length();
+                        return digits < fewestDigits || digits > mostDigits
+                                ? -1
+                                : hex(b, last - digits, last);
                     }
                 }
             }
@@ -54,10 +67,7 @@ public final class TraceState {
     }
 
     /** Omitted digits at the end are zeros. */
-    private static long hex(byte[] b, int from, int end, int fewestDigits) {
-        if (end - from < fewestDigits || end - from > DIGITS) {
-            return -1;
-        }
+    private static long hex(byte[] b, int from, int end) {
         long value = 0;
         for (int i = 0; i < DIGITS; i++) {
             int digit = from + i < end ? Character.digit(b[from + i], 16) : 0;

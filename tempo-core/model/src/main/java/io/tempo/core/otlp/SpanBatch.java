@@ -285,6 +285,11 @@ public final class SpanBatch {
         rejected[reason] += rejection.spans();
     }
 
+    /** The number of distinct traces, counted in each call. */
+    public int traceCount() {
+        return TraceGroups.number(this, new int[spanCount]);
+    }
+
     /** The spans regrouped by trace. */
     public TraceGroups byTrace() {
         return new TraceGroups(this);

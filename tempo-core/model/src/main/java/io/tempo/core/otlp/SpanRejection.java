@@ -15,7 +15,10 @@ public record SpanRejection(Reason reason, int spans, String example) {
         INVALID_SPAN_ID("invalid_span_id"),
 
         /** A span of Zipkin or Jaeger has a value that cannot be converted. */
-        INVALID_VALUE("invalid_value");
+        INVALID_VALUE("invalid_value"),
+
+        TOO_FAR_IN_FUTURE("too_far_in_future"),
+        INVALID_DURATION("invalid_duration");
 
         private final String label;
 

@@ -204,7 +204,7 @@ public final class TraceGroups {
     }
 
     /** Numbers the distinct traces in order of first sight; gives how many there are. */
-    private static int number(SpanBatch batch, int[] traceOfSpan) {
+    static int number(SpanBatch batch, int[] traceOfSpan) {
         TraceIdTable traces = new TraceIdTable(batch.spanCount / 4);
         for (int s = 0; s < batch.spanCount; s++) {
             traceOfSpan[s] = traces.add(batch.traceIdHigh[s], batch.traceIdLow[s]);

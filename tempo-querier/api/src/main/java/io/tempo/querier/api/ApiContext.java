@@ -73,7 +73,10 @@ record ApiContext(
     /** Reads and checks the parameters of a metrics query, within the caller's limits. */
     MetricsParameters metrics(Parameters parameters, boolean instant, Caller caller)
             throws ApiException {
-        return MetricsParameters.parse(
-                parameters, instant, config, limits(caller).maxMetricsDuration(), clock.instant());
+        QueryLimits limits = limits(caller);
+        MetricsParameters parsed =
+                MetricsParameters.parse(
+                        parameters, instant, config, limits.maxMetricsDuration(), clock.instant());
+        return limits.extrapolates() ? parsed.extrapolatingByDefault() : parsed;
     }
 }

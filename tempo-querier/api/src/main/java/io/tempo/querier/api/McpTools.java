@@ -49,7 +49,7 @@ final class McpTools {
         McpSearch searches = new McpSearch(search, text, clock);
         tools.add(searches.tool());
         tools.addAll(new McpMetrics(metrics, text, clock).tools());
-        tools.add(new McpTrace(traces, searches).tool());
+        tools.add(new McpTrace(traces, searches, clock).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(diffTool());
         tools.add(attributeNamesTool());
@@ -71,7 +71,7 @@ final class McpTools {
 
     private Tool<Caller> diffTool() {
         return new Tool<>(
-                "trace-diff",
+                "traces-diff",
                 "Says how two traces differ: first the operations that ran more often, less often"
                         + " or for another time, then spans, fields and attributes.",
                 List.of(
@@ -186,7 +186,7 @@ final class McpTools {
             omitted.put("advice", "Set format to get the differences of all spans.");
         }
         return McpForm.FULL.content(
-                "trace-diff", answer, "Read single spans with the query of get-trace.");
+                "traces-diff", answer, "Read single spans with the query of get-trace.");
     }
 
     private TraceDiffApi.Side side(Map<String, String> arguments, String role)

@@ -20,6 +20,7 @@ import io.tempo.querier.api.response.TraceBody;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.job.TraceColumns;
 
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,10 +35,12 @@ final class McpTrace {
 
     private final TraceApi traces;
     private final McpSearch search;
+    private final Clock clock;
 
-    McpTrace(TraceApi traces, McpSearch search) {
+    McpTrace(TraceApi traces, McpSearch search, Clock clock) {
         this.traces = traces;
         this.search = search;
+        this.clock = clock;
     }
 
     Tool<Caller> tool() {
@@ -54,8 +57,24 @@ final class McpTrace {
                                 "query",
                                 "only the spans that match this TraceQL filter, such as { duration"
                                         + " > 100ms }"),
+                        Tool.Argument.optional("start", "with end, look only in this time range"),
+                        Tool.Argument.optional("end", "such as now or 2026-01-31T10:00:00Z"),
                         McpForm.FULL.argument()),
                 this::trace);
+    }
+
+    private Parameters parameters(Map<String, String> arguments) throws ApiException {
+        if (arguments.containsKey("start") != arguments.containsKey("end")) {
+            throw new ApiException(
+                    HttpStatus.BAD_REQUEST, "expected both start and end, or neither");
+        }
+        if (!arguments.containsKey("start")) {
+            return LogRecordForm.AS_STORED;
+        }
+        McpRange range = McpRange.of(arguments, clock.instant());
+        return LogRecordForm.AS_STORED
+                .with("start", range.start().getEpochSecond())
+                .with("end", range.end().getEpochSecond());
     }
 
     private Tool.Content trace(Map<String, String> arguments, Caller caller)
@@ -63,7 +82,7 @@ final class McpTrace {
         TraceFilter filter = traces.filter(Parameters.NONE.with("q", arguments.get("query")));
         String named = arguments.get("trace_id");
         String id = named.equals(LastRequest.NAME) ? search.lastRequest(caller) : named;
-        TraceByIDResponse response = traces.v2(id, LogRecordForm.AS_STORED, caller);
+        TraceByIDResponse response = traces.v2(id, parameters(arguments), caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
             throw new ApiException(
                     HttpStatus.NOT_FOUND, "there is no trace " + Parameters.quoted(id));

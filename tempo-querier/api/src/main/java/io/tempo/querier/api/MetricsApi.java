@@ -167,7 +167,9 @@ final class MetricsApi {
     private static QueryRangeResponse message(
             MetricsAnswer answer, int from, int to, boolean overall) {
         QueryRangeResponse.Builder response =
-                QueryRangeResponse.newBuilder().setMetrics(SearchApi.metrics(answer.work()));
+                QueryRangeResponse.newBuilder()
+                        .setMetrics(SearchApi.metrics(answer.work()))
+                        .setStep(answer.axis().stepNanos());
         if (from < to) {
             for (Series series : answer.series()) {
                 var message = series.toTimeSeries(answer.axis(), from, to).toBuilder();

@@ -46,7 +46,7 @@ final class SlowClientTest {
                 new QueryApi(
                         kit.frontend,
                         kit.config,
-                        tenant -> new QueryLimits(Duration.ZERO, Duration.ZERO, 0, 0, 100, false),
+                        tenant -> new QueryLimits(Duration.ZERO, Duration.ZERO, 0, 0, 100, false, false),
                         Clock.systemUTC());
         ServerBuilder builder = TestServers.builder().requestTimeout(Duration.ZERO);
         api.register(builder, "");

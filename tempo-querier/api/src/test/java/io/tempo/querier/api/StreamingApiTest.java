@@ -80,7 +80,7 @@ final class StreamingApiTest {
                 new QueryApi(
                         kit.frontend,
                         kit.config,
-                        tenant -> new QueryLimits(Duration.ZERO, Duration.ZERO, 0, 0, 100, false),
+                        tenant -> new QueryLimits(Duration.ZERO, Duration.ZERO, 0, 0, 100, false, false),
                         Clock.systemUTC());
         ServerBuilder builder = TestServers.builder();
         api.registerStreams(builder, "");

@@ -91,6 +91,7 @@ final class TraceStreamTest {
                                         maxBytesPerTrace,
                                         0,
                                         100,
+                                        false,
                                         false),
                         Clock.systemUTC());
         ServerBuilder builder = TestServers.builder().requestTimeout(Duration.ofMinutes(1));

@@ -128,7 +128,7 @@ class McpTest {
                         "traceql-metrics-instant",
                         "traceql-metrics-range",
                         "get-trace",
-                        "trace-diff",
+                        "traces-diff",
                         "get-attribute-names",
                         "get-attribute-values",
                         "docs-traceql",
@@ -156,11 +156,11 @@ class McpTest {
         assertThat(trace.path("cause")).isEqualTo(found.path("traces").path(0).path("cause"));
         JsonNode same =
                 content(
-                        use("trace-diff", "base_trace_id", id, "compare_trace_id", id),
-                        "trace-diff");
+                        use("traces-diff", "base_trace_id", id, "compare_trace_id", id),
+                        "traces-diff");
         assertThat(same.path("patch").path("modified")).isEmpty();
         assertThat(same.at("/summary/signals/structure").asText()).isEqualTo("unchanged");
-        assertThat(error(use("trace-diff", "base_trace_id", id, "compare_trace_id", "bad")))
+        assertThat(error(use("traces-diff", "base_trace_id", id, "compare_trace_id", "bad")))
                 .isEqualTo("Not Found");
         assertThat(error(use("get-trace", "trace_id", "bad"))).contains("no trace \"bad\"");
         assertThat(error(use("get-trace", "trace_id", "xyz"))).contains("hex");

@@ -144,6 +144,21 @@ final class OwnServerTest {
     }
 
     @Test
+    void getTraceTakesARangeWithBothEnds() throws Exception {
+        String trace = "\"trace_id\": \"%s\", \"start\": \"now-1h\"".formatted(SLOW);
+        assertThat(use("get-trace", trace + ", \"end\": \"now\"").toString())
+                .contains("GET /books");
+        assertThat(text("get-trace", trace)).contains("both start and end");
+    }
+
+    @Test
+    void aRangeQueryNamesItsStepInNanoseconds() throws Exception {
+        JsonNode response =
+                client.json("/api/metrics/query_range?q=%7B%7D%7Crate()&since=1h&step=90s");
+        assertThat(response.path("step").asText()).isEqualTo("90000000000");
+    }
+
+    @Test
     void clearIsOfferedUnlessAProxyHasForwardedTheRequest() throws Exception {
         assertThat(client.json("/ui/settings").path("clear").asBoolean()).isTrue();
         assertThat(client.json("/ui/settings", "X-Forwarded-For", "127.0.0.1").has("clear"))
@@ -217,7 +232,7 @@ final class OwnServerTest {
         assertThat(trace.at("/repeatedCalls/0/count").asInt()).isEqualTo(20);
         JsonNode diff =
                 use(
-                        "trace-diff",
+                        "traces-diff",
                         "\"base_trace_id\": \"%s\", \"compare_trace_id\": \"%s\""
                                 .formatted(SLOW, FIXED));
         assertThat(diff.toString())
@@ -248,13 +263,16 @@ final class OwnServerTest {
     }
 
     private static JsonNode use(String tool, String arguments) throws Exception {
+        return new ObjectMapper().readTree(text(tool, arguments));
+    }
+
+    private static String text(String tool, String arguments) throws Exception {
         String call =
                 """
                 {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": "%s", "arguments": {%s}}}
                 """
                         .formatted(tool, arguments);
-        ObjectMapper json = new ObjectMapper();
         String body = post("/api/mcp", call, "Content-Type", "application/json").body();
-        return json.readTree(json.readTree(body).at("/result/content/0/text").asText());
+        return new ObjectMapper().readTree(body).at("/result/content/0/text").asText();
     }
 }

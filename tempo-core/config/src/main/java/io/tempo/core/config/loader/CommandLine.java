@@ -49,6 +49,7 @@ record CommandLine(
                     Map.entry("config.file", false),
                     Map.entry("config.expand-env", true),
                     Map.entry("config.verify", true),
+                    Map.entry("config.verify-errors-only", true),
                     Map.entry("version", true),
                     Map.entry("help", true),
                     Map.entry("h", true),
@@ -110,6 +111,8 @@ record CommandLine(
                 case "config.file" -> file = value;
                 case "config.expand-env" -> expand = bool(flag, value);
                 case "config.verify" -> verify = bool(flag, value);
+                // Warnings never fail -config.verify, so this only checks its value.
+                case "config.verify-errors-only" -> bool(flag, value);
                 case "version" -> version = bool(flag, value);
                 case "help", "h" -> help = bool(flag, value);
                 case "health" -> health = bool(flag, value);

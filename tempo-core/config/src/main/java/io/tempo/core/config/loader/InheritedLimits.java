@@ -31,6 +31,7 @@ final class InheritedLimits {
                     "cost_attribution",
                     "metrics_generator",
                     "pins",
+                    "ingestion.creation_grace_period",
                     "ingestion.rate_limit_bytes",
                     "ingestion.burst_size_bytes",
                     "ingestion.retry_info_enabled");

@@ -89,6 +89,7 @@ final class LegacyLimits {
                         case "metrics_generator" ->
                                 flatten(block, "metrics_generator", "metrics_generator_", paths);
                         case "ingestion" -> flatten(block, "ingestion", "ingestion_", paths);
+                        case "forwarder" -> flatten(block, "forwarder", "forwarder_", paths);
                         default -> flatten(block, block.name(), "", paths);
                     }
                 }

@@ -97,34 +97,23 @@ public record TenantLimits(
         notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
         Map<String, Section> byTenant = new LinkedHashMap<>();
         for (YamlNode.Entry entry : root.entries()) {
-            if (!entry.key().equals("overrides")) {
+            if (!entry.key().equals("overrides") && !entry.key().equals(LimitProfiles.KEY)) {
                 problems.add(
                         new ConfigProblem(
                                 entry.position(),
                                 entry.key(),
-                                "unknown key; known here: overrides"));
-                continue;
+                                "unknown key; known here: overrides, profiles"));
             }
-            switch (ExpandedValues.yaml(entry.value())) {
-                case YamlNode.Mapping tenants -> {
-                    Reader reader =
-                            new Reader(
-                                    config,
-                                    inherited,
-                                    problems,
-                                    warnings,
-                                    byTenant,
-                                    new HashSet<>());
-                    tenants.entries().forEach(reader::tenant);
-                }
-                case YamlNode.Scalar s when s.isNull() -> {}
-                case YamlNode other ->
-                        problems.add(
-                                new ConfigProblem(
-                                        other.position(),
-                                        "overrides",
-                                        "expected tenants, found " + YamlNode.describe(other)));
-            }
+        }
+        LimitProfiles profiles =
+                new LimitProfiles(entries(root, LimitProfiles.KEY, "profiles", problems), problems);
+        Reader reader =
+                new Reader(
+                        config, inherited, profiles, problems, warnings, byTenant, new HashSet<>());
+        // Unused profiles are checked too. Tenants would only repeat the errors of used ones.
+        profiles.forEach((path, limits) -> reader.decode(limits, path, new Decoder()));
+        if (problems.isEmpty()) {
+            entries(root, "overrides", "tenants", problems).forEach(reader::tenant);
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -145,6 +134,22 @@ public record TenantLimits(
                 withDefaultRetention,
                 List.copyOf(warnings),
                 yaml.toString());
+    }
+
+    /** The entries under a top-level key, which may be absent or empty. */
+    private static List<YamlNode.Entry> entries(
+            YamlNode.Mapping root, String key, String expected, List<ConfigProblem> problems) {
+        YamlNode value = root.get(key) == null ? null : ExpandedValues.yaml(root.get(key));
+        if (value instanceof YamlNode.Mapping mapping) {
+            return mapping.entries();
+        }
+        if (value != null && !(value instanceof YamlNode.Scalar s && s.isNull())) {
+            String found = YamlNode.describe(value);
+            problems.add(
+                    new ConfigProblem(
+                            value.position(), key, "expected " + expected + ", found " + found));
+        }
+        return List.of();
     }
 
     /** Completes the entries, and returns those {@link #withDefaultRetention}. */
@@ -169,6 +174,7 @@ public record TenantLimits(
     private record Reader(
             OverridesConfig config,
             InheritedLimits inherited,
+            LimitProfiles profiles,
             List<ConfigProblem> problems,
             List<ConfigProblem> warnings,
             Map<String, Section> byTenant,
@@ -177,7 +183,8 @@ public record TenantLimits(
         void tenant(YamlNode.Entry entry) {
             String path = "overrides." + entry.key();
             switch (ExpandedValues.decide(entry.value(), Schema.LIMITS)) {
-                case YamlNode.Mapping written -> tenant(entry, path, written);
+                case YamlNode.Mapping written ->
+                        profiles.resolve(written, path).ifPresent(own -> tenant(entry, path, own));
                 case YamlNode.Scalar s when s.isNull() -> {} // nothing is said about the tenant
                 case YamlNode other ->
                         problems.add(
@@ -202,16 +209,9 @@ public record TenantLimits(
                 }
                 scoped = LegacyLimits.toScoped(written);
             }
-            Section limits = Section.zero(Schema.LIMITS);
-            inherited.copyTo(limits);
             Decoder decoder = new Decoder();
-            decoder.decode(scoped, limits, path);
-            List<ConfigProblem> wrong = new ArrayList<>(decoder.problems());
-            if (wrong.isEmpty()) {
-                new LimitChecks(decoder.positions(), wrong).limits(limits, path);
-            }
-            problems.addAll(wrong);
-            if (!wrong.isEmpty()) {
+            Section limits = decode(scoped, path, decoder);
+            if (limits == null) {
                 return;
             }
             warnings.addAll(decoder.warnings());
@@ -232,6 +232,19 @@ public record TenantLimits(
                     "read.max_condition_groups_per_tag_query",
                     (long) config.defaults().read().maxConditionGroupsPerTagQuery());
             byTenant.put(entry.key(), limits);
+        }
+
+        /** The written limits over the inherited ones; null if they have errors. */
+        Section decode(YamlNode.Mapping written, String path, Decoder decoder) {
+            Section limits = Section.zero(Schema.LIMITS);
+            inherited.copyTo(limits);
+            decoder.decode(written, limits, path);
+            List<ConfigProblem> wrong = new ArrayList<>(decoder.problems());
+            if (wrong.isEmpty()) {
+                new LimitChecks(decoder.positions(), wrong).limits(limits, path);
+            }
+            problems.addAll(wrong);
+            return wrong.isEmpty() ? limits : null;
         }
 
         /** Warns of each key once, at the first tenant that sets it. */

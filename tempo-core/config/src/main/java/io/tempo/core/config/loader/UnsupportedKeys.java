@@ -105,6 +105,9 @@ final class UnsupportedKeys {
             return ": set " + LOG + ", or the write-ahead log is kept in its default folder,"
                     + " which may not be on your volume";
         }
+        if (path.endsWith("_scanned_bytes")) {
+            return ": long queries are not limited by size; use max_duration to limit their range";
+        }
         if (path.endsWith(".azuread") || path.endsWith(".google_iam")) {
             return ": samples are sent without these credentials";
         }

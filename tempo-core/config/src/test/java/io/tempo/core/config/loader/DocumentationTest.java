@@ -138,12 +138,14 @@ class DocumentationTest {
         while (block.find()) {
             examples.add(block.group(1));
         }
-        assertThat(examples).hasSize(2);
+        assertThat(examples).hasSize(3);
         LoadedConfig loaded = Documents.load(examples.get(0));
         assertThat(loaded.warnings()).isEmpty();
         TenantLimits limits =
                 TenantLimits.parse("example", examples.get(1), loaded);
         assertThat(limits.byTenant()).containsOnlyKeys("team-a", "*");
+        assertThat(TenantLimits.parse("example", examples.get(2), loaded).byTenant())
+                .containsOnlyKeys("shop", "*");
     }
 
     @Test

@@ -46,7 +46,7 @@ final class UnsupportedKeysTest {
             textBlock =
                     """
                     backend_worker: {compaction: {retention_block_concurrency: 4}} | retention_block_concurrency
-                    overrides: {defaults: {ingestion: {creation_grace_period: 10m}}} | creation_grace_period
+                    overrides: {defaults: {read: {query_budget: {mode: enabled}}}} | query_budget.mode
                     live_store_client: {grpc_client_config: {keepalive_time: 20s}} | keepalive_time
                     querier: {frontend_worker: {grpc_client_config: {keepalive_timeout: 5s}}} | keepalive_timeout
                     querier: {blocklist_polling: false} | querier.blocklist_polling

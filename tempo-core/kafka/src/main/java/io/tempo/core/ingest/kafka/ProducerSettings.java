@@ -11,9 +11,6 @@ import java.util.Map;
 /** How records of the span log are produced. */
 final class ProducerSettings {
 
-    /** How long a batch waits for more records; a push waits as long. */
-    private static final int LINGER_MILLIS = 10;
-
     private static final int MIN_BATCH_BYTES = 64 << 10;
 
     /** Below the limit that brokers have for a batch by default. */
@@ -41,7 +38,6 @@ final class ProducerSettings {
         settings.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         settings.put(ProducerConfig.ACKS_CONFIG, "all");
         settings.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
-        settings.put(ProducerConfig.LINGER_MS_CONFIG, LINGER_MILLIS);
         RecordSizes sizes = RecordSizes.of(kafka);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, sizes.request());
         // the client takes no record that is larger than its whole buffer
@@ -52,8 +48,11 @@ final class ProducerSettings {
                 KafkaClientSettings.atLeast(kafka.dialTimeout(), 100));
         int delivery = (int) deliveryMillis(kafka);
         settings.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, delivery);
+        // The client refuses a wait that leaves no time for the request.
+        int linger = (int) Math.min(kafka.producerLinger().toMillis(), delivery / 2);
+        settings.put(ProducerConfig.LINGER_MS_CONFIG, linger);
         // half of it, so that a broker that hangs leaves time for a try at its successor
-        settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (delivery - LINGER_MILLIS) / 2);
+        settings.put(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (delivery - linger) / 2);
         // the client's preference: the least CPU for both sides
         String compression = kafka.producerCompression();
         settings.put(

@@ -3,10 +3,10 @@ package io.tempo.core.ingest.kafka;
 import io.tempo.core.config.IngestConfig;
 
 /**
- * Sizes in bytes that follow from {@code ingest.kafka.producer_max_record_size_bytes}. At its
- * maximum, the setting is the record size, and the topic must accept a batch with one such record.
- * A smaller setting is treated as the brokers' limit for messages or whole requests, into which
- * everything must fit.
+ * Sizes in bytes that follow from {@code ingest.kafka.producer_max_record_size_bytes}. From its
+ * default on, the setting is the record size, and the topic must accept a batch with one such
+ * record. A smaller setting is treated as the brokers' limit for messages or whole requests, into
+ * which everything must fit.
  *
  * @param record records are packed up to this size; a larger span is truncated
  * @param request the largest request of a producer, without its header
@@ -26,7 +26,7 @@ record RecordSizes(int record, int request, int message) {
     static RecordSizes of(IngestConfig.Kafka kafka) {
         int most = kafka.producerMaxRecordSizeBytes();
         return most >= LARGEST_RECORD
-                ? new RecordSizes(most, LARGEST_MESSAGE, LARGEST_MESSAGE)
+                ? new RecordSizes(most, most + BATCH_OVERHEAD, most + BATCH_OVERHEAD)
                 : new RecordSizes(most - BATCH_OVERHEAD, most - REQUEST_OVERHEAD, most);
     }
 }

@@ -213,6 +213,8 @@ class HintsTest {
                 "ot=th:0 | 1",
                 "ot=th:8 | 2",
                 "ot=th:c | 4",
+                "ot=th:8;zc:1 | 1",
+                "ot=th:8;zc:10 | 2",
                 "ot=th:fd7 | 99.9",
                 "vendor=1, ot=rv:abc;th:8 | 2",
                 "ot=th:55555555555555;rv:ffffffffffffff | 1",

@@ -2,6 +2,12 @@ package io.tempo.querier.api.request;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.traceql.Hints;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
@@ -9,6 +15,8 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -91,6 +99,21 @@ public record MetricsParameters(
         }
         int maxExemplars = atMost(exemplars(parameters), metrics.maxExemplars());
         return new MetricsParameters(query, axis, false, exact, maxExemplars, maxSeries);
+    }
+
+    /** These parameters with the hint {@code extrapolate=true}, unless the query has that hint. */
+    public MetricsParameters extrapolatingByDefault() {
+        Query parsed;
+        try {
+            parsed = TraceQl.parseAndValidate(query);
+        } catch (TraceQlException reportedWhenItRuns) {
+            return this;
+        }
+        // The first hint of a name counts.
+        List<Hints.Hint> hints = new ArrayList<>(parsed.hints().list());
+        hints.add(new Hints.Hint("extrapolate", Static.TRUE, Position.NONE));
+        String text = new Query(parsed.body(), new Hints(hints)).text();
+        return new MetricsParameters(text, axis, instant, exact, maxExemplars, maxSeries);
     }
 
     /** The parameter {@code q}, or else {@code query}; empty if neither is given. */

@@ -11,6 +11,7 @@ import java.time.Duration;
  * @param maxBytesPerTagValues collection of tags and values ends at so many bytes; 0: no limit
  * @param maxConditionGroups alternatives in the filter of a tag query
  * @param leftPadTraceIds whether searches show all 32 digits of a trace id
+ * @param extrapolates the default of the hint {@code extrapolate} in metrics queries
  */
 public record QueryLimits(
         Duration maxSearchDuration,
@@ -18,4 +19,5 @@ public record QueryLimits(
         long maxBytesPerTrace,
         long maxBytesPerTagValues,
         int maxConditionGroups,
-        boolean leftPadTraceIds) {}
+        boolean leftPadTraceIds,
+        boolean extrapolates) {}

@@ -23,7 +23,6 @@ public final class FrontendMetrics {
     private final MeterRegistry registry;
     private final AtomicInteger slots = new AtomicInteger();
     private final ConcurrentHashMap<String, AtomicInteger> queueLengths = new ConcurrentHashMap<>();
-    private final Timer queueDuration;
     private final Counter partialAnswers;
     private final Outcomes outcomes;
     private final DistributionSummary retries;
@@ -34,10 +33,6 @@ public final class FrontendMetrics {
         this.registry = registry;
         Gauge.builder("tempo_query_frontend_connected_clients", slots, AtomicInteger::get)
                 .register(registry);
-        this.queueDuration =
-                Timer.builder("tempo_query_frontend_queue_duration_seconds")
-                        .serviceLevelObjectives(Histograms.seconds(.001, .01, .1, 1, 10))
-                        .register(registry);
         this.partialAnswers =
                 registry.counter("tempo_query_frontend_partial_answers_total");
         this.outcomes = Outcomes.ofQueries(registry);
@@ -123,7 +118,11 @@ public final class FrontendMetrics {
                 .serviceLevelObjectives(Histograms.seconds(.01, .05, .25, 1, 5, 30))
                 .register(registry)
                 .record(Duration.ofNanos(query.elapsedNanos()));
-        queueDuration.record(Duration.ofNanos(query.queuedNanos()));
+        Timer.builder("tempo_query_frontend_queue_duration_seconds")
+                .tag("op", op)
+                .serviceLevelObjectives(Histograms.seconds(.001, .01, .1, 1, 10))
+                .register(registry)
+                .record(Duration.ofNanos(query.queuedNanos()));
         retries.record(again);
         partialAnswers.increment(work.caveats().isPartial() ? 1 : 0);
     }
