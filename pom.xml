@@ -40,10 +40,10 @@
     <!-- With -Dtest and -am, most modules have no such test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
-    <version.armeria>1.43.1</version.armeria>
+    <version.armeria>1.44.0</version.armeria>
     <version.grpc>1.86.0</version.grpc>
     <version.protobuf>4.37.1</version.protobuf>
-    <version.opentelemetry-proto>1.11.0-alpha</version.opentelemetry-proto>
+    <version.opentelemetry-proto>1.12.0-alpha</version.opentelemetry-proto>
     <version.opentelemetry>1.69.1</version.opentelemetry>
     <version.kafka>4.4.0</version.kafka>
     <version.awssdk>2.61.10</version.awssdk>
@@ -61,11 +61,11 @@
     <version.zstd-jni>1.6.0-3</version.zstd-jni>
     <version.re2j>1.9</version.re2j>
     <version.caffeine>3.3.1</version.caffeine>
-    <version.nimbus>10.11.2</version.nimbus>
+    <version.nimbus>11.0</version.nimbus>
     <version.slf4j>2.0.20</version.slf4j>
     <version.thrift>0.25.0</version.thrift>
     <version.brave>6.3.1</version.brave>
-    <version.zipkin>3.6.0</version.zipkin>
+    <version.zipkin>3.6.1</version.zipkin>
     <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
     <version.jaeger-client>1.8.1</version.jaeger-client>
     <version.selenium>4.55.0</version.selenium>
@@ -110,10 +110,14 @@
       <dependency><groupId>com.aayushatharva.brotli4j</groupId><artifactId>service</artifactId><version>1.24.0</version></dependency>
       <!-- It reads every usual form of private key. -->
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>1.87</version></dependency>
-      <!-- For JSON tempo-core/runtime has a class in place of protobuf-jackson, which generates code at each start. -->
+      <!-- For JSON tempo-core/runtime has a class in place of protobuf-jackson, which generates code at each start. armeria-protobuf serves
+           only annotated services and Armeria's documentation pages, which the project does not have. -->
       <dependency>
         <groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId><version>${version.armeria}</version>
-        <exclusions><exclusion><groupId>org.curioswitch.curiostack</groupId><artifactId>protobuf-jackson</artifactId></exclusion></exclusions>
+        <exclusions>
+          <exclusion><groupId>org.curioswitch.curiostack</groupId><artifactId>protobuf-jackson</artifactId></exclusion>
+          <exclusion><groupId>com.linecorp.armeria</groupId><artifactId>armeria-protobuf</artifactId></exclusion>
+        </exclusions>
       </dependency>
       <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc-protocol</artifactId><version>${version.armeria}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${version.grpc}</version><type>pom</type><scope>import</scope></dependency>
@@ -127,7 +131,6 @@
       <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.19.1</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.62.0</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.4.0</version></dependency>
-      <dependency><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><version>1.84.0</version></dependency>
       <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><version>5.7</version></dependency>
       <!-- gRPC would bring the build for Android. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
