@@ -19,13 +19,13 @@ jobs:
       options: --init --shm-size=4g
     steps:
       - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates curl git unzip
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linter compares with the first release
       # The JDK of tests/integration/cost-budgets.txt. On any other, a change in allocation fails nothing.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: '25.0.3', cache: maven}
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: {node-version: 26}
       - uses: azure/setup-helm@v4
       - uses: actions/setup-go@v6
@@ -38,8 +38,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 25, cache: maven}
       - name: Tests that need Docker
         run: >

@@ -13,8 +13,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 25, cache: maven}
       - run: |
           sudo apt-get -q update
@@ -24,5 +24,5 @@ jobs:
       # Ubuntu does not allow unprivileged user namespaces.
       - run: sudo JAVA_HOME="$JAVA_HOME" tests/hosts/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with: {name: hosts-logs, path: tests/hosts/target/logs}

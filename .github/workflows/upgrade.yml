@@ -17,9 +17,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 25, cache: maven}
       - name: Build the last release
         run: |
@@ -40,9 +40,9 @@ jobs:
       matrix:
         helm: [v3.19.0, v4.2.0]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 25}
       - uses: azure/setup-helm@v4
         with: {version: '${{ matrix.helm }}'}
@@ -69,5 +69,5 @@ jobs:
           --previous-image tempo:previous --previous-chart "$RUNNER_TEMP/previous/docker/helm"
           --bucket http://minio:9000/tempo --broker kafka:9092
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with: {name: 'pod-logs-helm-${{ matrix.helm }}', path: target/pod-logs}
