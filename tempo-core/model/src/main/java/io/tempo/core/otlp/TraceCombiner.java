@@ -231,16 +231,16 @@ public final class TraceCombiner {
         }
     }
 
-    /** The span as it comes out of storage: with a status, without flags. */
+    /** The span as it comes out of storage: with a status, without flags and type. */
     private static Span asStored(Span span) {
         boolean linkFlags = false;
         for (Span.Link link : span.getLinksList()) {
             linkFlags |= link.getFlags() != 0;
         }
-        if (span.hasStatus() && span.getFlags() == 0 && !linkFlags) {
+        if (span.hasStatus() && span.getFlags() == 0 && !linkFlags && span.getType().isEmpty()) {
             return span;
         }
-        Span.Builder stored = span.toBuilder().clearFlags();
+        Span.Builder stored = span.toBuilder().clearFlags().clearType();
         if (!span.hasStatus()) {
             stored.setStatus(Status.getDefaultInstance());
         }

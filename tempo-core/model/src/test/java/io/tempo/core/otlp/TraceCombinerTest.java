@@ -134,7 +134,7 @@ class TraceCombinerTest {
 
     @Test
     void answersWithStatusResourceAndScopeAndWithoutFlags() {
-        Span.Builder span = span(1, SpanKind.SPAN_KIND_SERVER).setFlags(257);
+        Span.Builder span = span(1, SpanKind.SPAN_KIND_SERVER).setFlags(257).setType("http.server");
         span.addLinksBuilder().setTraceId(TRACE_ID).setFlags(1);
         ResourceSpans.Builder resource = ResourceSpans.newBuilder().setSchemaUrl("x");
         resource.addScopeSpansBuilder().addSpans(span).setSchemaUrl("y");
@@ -146,6 +146,7 @@ class TraceCombinerTest {
         assertThat(answer.getScopeSpans(0).hasScope()).isTrue();
         assertThat(answer.getScopeSpans(0).getSpans(0).hasStatus()).isTrue();
         assertThat(answer.getScopeSpans(0).getSpans(0).getFlags()).isZero();
+        assertThat(answer.getScopeSpans(0).getSpans(0).getType()).isEmpty();
         assertThat(answer.getScopeSpans(0).getSpans(0).getLinks(0).getFlags()).isZero();
     }
 

@@ -92,7 +92,7 @@ final class WireShuffler {
         if (!chance(12)) {
             return;
         }
-        int number = 17 + random.nextInt(1000);
+        int number = 18 + random.nextInt(1000);
         switch (random.nextInt(5)) {
             case 0 -> out.varint(number, random.nextLong());
             case 1 -> out.fixed64(number, random.nextLong());
