@@ -11,9 +11,8 @@ import io.netty.channel.ChannelPipeline;
  * RFC 9113 lets servers do: the request is answered over HTTP/1.1. Who wants HTTP/2 without TLS
  * begins with it, as gRPC clients do.
  *
- * <p>Armeria offers the upgrade and cannot be told not to. In version 1.36 it sometimes sent the
- * frames of the answer to such a request in the wrong order, or none: seen with curl and with
- * Java's own client on new connections.
+ * <p>Armeria offers the upgrade and cannot be told not to. After it, version 1.44 still sometimes
+ * sends a response that curl and Java's own client cannot read, most often a large one.
  */
 public final class HttpUpgrades {
 

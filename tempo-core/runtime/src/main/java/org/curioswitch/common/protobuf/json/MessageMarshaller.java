@@ -23,7 +23,9 @@ import java.util.Set;
  * Converts protobuf messages to and from JSON for Armeria's gRPC services, with protobuf's own
  * library. Replaces the class of this name in {@code protobuf-jackson}. That one generates code for
  * each type of message, with a library of 3,000 classes, whenever a gRPC service is created, even
- * if it is never called with JSON. Without this class a start takes about 20% more CPU.
+ * if it is never called with JSON. Without this class a start takes about 20% more CPU. Armeria's
+ * Gson marshaller is no substitute: in version 1.44, {@code GrpcService.builder()} still needs this
+ * class for its error handler.
  *
  * <p>Safe for use by several threads.
  */
