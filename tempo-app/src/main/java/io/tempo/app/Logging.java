@@ -18,6 +18,9 @@ final class Logging {
     private static final Logger ARMERIA_REQUESTS =
             Logger.getLogger("com.linecorp.armeria.client.AbstractHttpRequestHandler");
 
+    private static final Logger ARMERIA_CIPHERS =
+            Logger.getLogger("com.linecorp.armeria.internal.common.util.SslContextUtil");
+
     private static final Logger NETTY = Logger.getLogger("io.netty");
     private static final Logger AWS_SDK = Logger.getLogger("software.amazon.awssdk");
     private static final Logger APACHE_HTTP = Logger.getLogger("org.apache.hc");
@@ -72,6 +75,8 @@ final class Logging {
         KAFKA_CONNECTIONS.setLevel(Level.SEVERE);
         // It logs a stack trace for each stream on a broken connection, which callers report.
         ARMERIA_REQUESTS.setLevel(Level.SEVERE);
+        // It warns of each list of cipher suites that lacks the one for RSA and AES-128.
+        ARMERIA_CIPHERS.setLevel(Level.SEVERE);
         // At "debug" they show headers, and with them signatures and session tokens.
         AWS_SDK.setLevel(Level.WARNING);
         APACHE_HTTP.setLevel(Level.WARNING);

@@ -56,7 +56,7 @@ public final class ListenerTls {
         static Certificates parse(List<PemSource> pem) throws IOException {
             return new Certificates(
                     ordered(PemSource.identity(pem.get(0), pem.get(1))),
-                    pem.size() > 2 ? pem.get(2).certificates() : null);
+                    pem.size() > 2 ? pem.get(2).authorities() : null);
         }
 
         /** Java fails each handshake unless each certificate is followed by its issuer, once. */
@@ -134,7 +134,7 @@ public final class ListenerTls {
         return new ListenerTls(
                 certificates,
                 auth,
-                TlsCiphers.known("server.tls_cipher_suites", ciphers),
+                TlsCiphers.known(key.replaceFirst("[^.]*$", "tls_cipher_suites"), ciphers),
                 TlsCiphers.protocols(minVersion.equals("VersionTLS13")));
     }
 
@@ -176,6 +176,7 @@ public final class ListenerTls {
     }
 
     /** Makes a server listen at an address, in this way. */
+    @SuppressWarnings("deprecation") // without "unsafe" ciphers, Armeria demands RSA with AES-128
     void listen(ServerBuilder server, InetSocketAddress address, MeterRegistry metrics) {
         if (!enabled()) {
             server.port(address, SessionProtocol.HTTP);
@@ -192,6 +193,7 @@ public final class ListenerTls {
                         new Provider(certificates),
                         ServerTlsConfig.builder()
                                 .clientAuth(clientAuth)
+                                .allowsUnsafeCiphers(!ciphers.isEmpty())
                                 .tlsCustomizer(this::customize)
                                 .build())
                 .serverListener(

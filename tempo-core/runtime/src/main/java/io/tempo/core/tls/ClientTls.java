@@ -138,7 +138,9 @@ public record ClientTls(
     }
 
     /** Sets up Armeria's clients. */
+    @SuppressWarnings("deprecation") // without "unsafe" ciphers, Armeria demands RSA with AES-128
     public void applyTo(ClientFactoryBuilder clients) {
+        clients.tlsAllowUnsafeCiphers(!ciphers.isEmpty());
         if (skipVerify) {
             clients.tlsNoVerify();
         }

@@ -7,6 +7,8 @@ import io.tempo.core.files.FileFailure;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -26,10 +28,13 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+
+import javax.net.ssl.SSLException;
 
 /**
  * Certificates or a key in PEM, given in the configuration as text or as a file.
@@ -37,6 +42,8 @@ import java.util.stream.Collectors;
  * @param name the key of the configuration, and the file if it is one
  */
 public record PemSource(String name, String pem) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PemSource.class);
 
     private static final long MAX_BYTES = 1 << 20;
 
@@ -91,7 +98,7 @@ public record PemSource(String name, String pem) {
     /**
      * A certificate, with those that vouch for it, and its key.
      *
-     * @throws IOException if they are not, or do not belong together
+     * @throws IOException if they are not, do not belong together, or cannot be used for TLS
      */
     public static TlsKeyPair identity(PemSource certificate, PemSource key) throws IOException {
         List<X509Certificate> chain = certificate.certificates();
@@ -104,7 +111,14 @@ public record PemSource(String name, String pem) {
             if (known instanceof RSAKey rsa && !rsa.getModulus().equals(((RSAKey) parsed).getModulus())) {
                 throw new InvalidKeyException("the moduli differ");
             }
-            return TlsKeyPair.of(parsed, chain);
+            TlsKeyPair pair = TlsKeyPair.of(parsed, chain);
+            TrialHandshake.run(parsed, chain.getFirst());
+            return pair;
+        } catch (SSLException e) {
+            throw new IOException(
+                    key.name + " cannot be used for TLS; expected RSA with 2,048 bits or more,"
+                            + " EC on P-256, P-384 or P-521, or Ed25519",
+                    e);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(key.name + " is not the key of " + certificate.name, e);
         }
@@ -147,9 +161,40 @@ public record PemSource(String name, String pem) {
         throw new IOException(name + " has no certificate in PEM");
     }
 
+    /**
+     * The certificates of a bundle of authorities, at least one. Damaged ones are skipped with a
+     * warning.
+     *
+     * @throws IOException if none can be read
+     */
+    public List<X509Certificate> authorities() throws IOException {
+        List<String> blocks = certificateBlocks();
+        List<X509Certificate> readable = new ArrayList<>();
+        List<Integer> damaged = new ArrayList<>();
+        for (int i = 0; i < blocks.size(); i++) {
+            try {
+                readable.addAll(new PemSource(name, blocks.get(i)).certificates());
+            } catch (IOException _) {
+                damaged.add(i + 1);
+            }
+        }
+        if (readable.isEmpty()) {
+            // This reads a file in DER, or else says what is wrong.
+            return certificates();
+        }
+        if (!damaged.isEmpty()) {
+            LOG.warn("{}: skipping the damaged certificates number {}", name, damaged);
+        }
+        return List.copyOf(readable);
+    }
+
+    private List<String> certificateBlocks() {
+        return CERTIFICATE.matcher(trimmed()).results().map(MatchResult::group).toList();
+    }
+
     /** One file may have both the certificates and the key, which Java's parser refuses. */
     private ByteArrayInputStream withoutKeys() {
-        List<String> blocks = CERTIFICATE.matcher(trimmed()).results().map(MatchResult::group).toList();
+        List<String> blocks = certificateBlocks();
         String text = blocks.isEmpty() ? pem : String.join("\n", blocks);
         return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
     }

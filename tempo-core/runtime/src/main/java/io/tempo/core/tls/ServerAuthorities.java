@@ -40,7 +40,7 @@ final class ServerAuthorities extends X509ExtendedTrustManager {
      */
     static ServerAuthorities of(RenewablePem.Source source) throws IOException {
         RenewablePem<X509ExtendedTrustManager> file =
-                new RenewablePem<>(source, pem -> trusting(pem.getFirst().certificates()));
+                new RenewablePem<>(source, pem -> trusting(pem.getFirst().authorities()));
         return new ServerAuthorities(source.read().getFirst().name(), file::reloaded);
     }
 

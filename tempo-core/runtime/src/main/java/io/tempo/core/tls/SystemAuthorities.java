@@ -104,7 +104,7 @@ public final class SystemAuthorities extends Provider {
 
     private static void add(String name, String file, Set<X509Certificate> all) {
         try {
-            all.addAll(PemSource.read(name, file).certificates());
+            all.addAll(PemSource.read(name, file).authorities());
         } catch (IOException e) {
             warn(e.getMessage());
         }
@@ -112,7 +112,7 @@ public final class SystemAuthorities extends Provider {
 
     private static void addIfCertificate(Path file, Set<X509Certificate> all) {
         try {
-            all.addAll(PemSource.read("SSL_CERT_DIR", file.toString()).certificates());
+            all.addAll(PemSource.read("SSL_CERT_DIR", file.toString()).authorities());
         } catch (IOException other) {
             // Such folders also hold keys, revocation lists and further folders.
         }

@@ -154,6 +154,44 @@ final class KeyFormsTest {
     }
 
     @Test
+    void aDamagedCertificateIsSkippedInABundleButNotInAChain() throws Exception {
+        KeyPair pair = generate("EC");
+        String certificate = certificateOf(pair);
+        String damaged = certificate.substring(0, 100) + "\n-----END CERTIFICATE-----\n";
+        String own = write("own", certificate, "plain");
+        String key = write("key", pem(pair.getPrivate()), "plain");
+        String bundle = write("bundle", damaged + certificate + damaged, "plain");
+        X509Certificate intact = PemSource.read("", own).certificates().getFirst();
+
+        assertThat(SystemAuthorities.load(Map.of("SSL_CERT_FILE", bundle)).getAcceptedIssuers())
+                .contains(intact);
+        assertThat(
+                        ClientTls.trusting("ca", bundle)
+                                .authorities()
+                                .orElseThrow()
+                                .getAcceptedIssuers())
+                .containsExactly(intact);
+        assertThatThrownBy(() -> ClientTls.trusting("ca", write("bad", damaged, "plain")))
+                .hasMessageEndingWith("is not a certificate in PEM");
+        assertThatThrownBy(() -> listener(bundle, key))
+                .hasMessageEndingWith("is not a certificate in PEM");
+    }
+
+    @Test
+    void aKeyWithWhichTlsCannotSignIsRefused() throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(512);
+        KeyPair pair = generator.generateKeyPair();
+        String certificate = write("cert", certificateOf(pair), "plain");
+        String key = write("key", pem(pair.getPrivate()), "plain");
+
+        assertThatThrownBy(() -> listener(certificate, key))
+                .hasMessageStartingWith("tls.key_file %s cannot be used for TLS", key);
+        assertThatThrownBy(() -> client(certificate, key))
+                .hasMessageStartingWith("tls.tls_key_path %s cannot be used for TLS", key);
+    }
+
+    @Test
     void aListenerServesAChainThatRepeatsACertificate() throws Exception {
         KeyPair pair = generate("EC");
         String certFile = write("cert", certificateOf(pair).repeat(2), "plain");
