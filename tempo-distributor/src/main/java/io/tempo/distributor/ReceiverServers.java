@@ -42,7 +42,7 @@ final class ReceiverServers {
         ReceiversConfig.Http config = receiver.server();
         return builder(config.endpoint(), tls(receiver, config.tls()), gate)
                 .requestTimeout(Timeouts.atMostLongest(config.writeTimeout()))
-                .idleTimeout(Timeouts.atMostLongest(config.idleTimeout()))
+                .idleTimeout(Timeouts.atMostLongest(config.effectiveIdleTimeout()))
                 .maxNumRequestsPerConnection(config.keepAlivesEnabled() ? 0 : 1);
     }
 

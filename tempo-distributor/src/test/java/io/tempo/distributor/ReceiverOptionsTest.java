@@ -92,7 +92,13 @@ class ReceiverOptionsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"idle_timeout: 1s", "keep_alives_enabled: false"})
+    @ValueSource(
+            strings = {
+                "idle_timeout: 1s",
+                "idle_timeout: 1s, keepalive: {}",
+                "idle_timeout: 0s, keepalive: {idle_timeout: 1s}",
+                "keep_alives_enabled: false"
+            })
     void aConnectionIsClosedAfterItsRequest(String option) throws IOException {
         assertThat(new String(untilClosed("http", option, post(2, "{}")), StandardCharsets.UTF_8))
                 .startsWith("HTTP/1.1 200");

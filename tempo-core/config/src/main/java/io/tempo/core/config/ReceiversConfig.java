@@ -148,7 +148,7 @@ public record ReceiversConfig(
      * @param maxRequestBodySize bytes, after decompression; 0 for the default
      * @param readTimeout zero for none
      * @param writeTimeout zero for none
-     * @param idleTimeout zero for none
+     * @param idleTimeout zero for none; see {@link #effectiveIdleTimeout}
      */
     public record Http(
             String endpoint,
@@ -158,7 +158,8 @@ public record ReceiversConfig(
             Duration readTimeout,
             Duration writeTimeout,
             Duration idleTimeout,
-            boolean keepAlivesEnabled) {
+            boolean keepAlivesEnabled,
+            Optional<HttpKeepalive> keepalive) {
 
         private static final int DEFAULT_MAX_BODY_BYTES = 64 << 20;
 
@@ -166,7 +167,19 @@ public record ReceiversConfig(
         public int maxBodyBytes() {
             return maxRequestBodySize() == 0 ? DEFAULT_MAX_BODY_BYTES : maxRequestBodySize();
         }
+
+        /** The idle timeout of {@code keepalive} if it has one, or else {@link #idleTimeout}. */
+        public Duration effectiveIdleTimeout() {
+            return keepalive.flatMap(HttpKeepalive::idleTimeout).orElse(idleTimeout);
+        }
     }
+
+    /**
+     * Persistent connections of an HTTP server.
+     *
+     * @param idleTimeout zero for none
+     */
+    public record HttpKeepalive(Optional<Duration> idleTimeout) {}
 
     /**
      * TLS of a receiver; certificates are PEM, as files or as text.

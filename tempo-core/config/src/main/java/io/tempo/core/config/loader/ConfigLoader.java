@@ -396,6 +396,9 @@ public final class ConfigLoader {
         if (path.endsWith(".tls.ca_file") || path.endsWith(".tls.reload_interval")) {
             return false;
         }
+        if (path.equals("internal_server.tls_curve_preferences")) {
+            return true;
+        }
         return (path.startsWith("server.") || path.startsWith("distributor.receivers."))
                 && (path.contains("tls") || path.endsWith(".auth"));
     }

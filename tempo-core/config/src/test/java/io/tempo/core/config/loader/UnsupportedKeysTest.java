@@ -96,12 +96,28 @@ final class UnsupportedKeysTest {
                 "ca_pem: c",
                 "max_version: '1.2'",
                 "client_ca_file_reload: true",
+                "include_insecure_cipher_suites: true",
                 "curve_preferences: [P256]"
             })
     void otherKeysOfAReceiversTlsPreventTheStart(String key) {
         assertThatThrownBy(() -> load(TLS.formatted("ca_file: c, " + key)))
                 .hasMessageEndingWith(
                         key.replaceFirst(":.*", "") + " is not supported and has no effect");
+    }
+
+    @Test
+    void insecureCipherSuitesMayBeTurnedOff() throws IOException {
+        assertThat(load(TLS.formatted("include_insecure_cipher_suites: false")).warnings())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"server", "internal_server"})
+    void curvePreferencesPreventTheStartUnlessTheyAreEmpty(String block) throws IOException {
+        assertThat(load(block + ": {tls_curve_preferences: ''}").warnings()).isEmpty();
+        assertThatThrownBy(() -> load(block + ": {tls_curve_preferences: X25519}"))
+                .hasMessageEndingWith(
+                        block + ".tls_curve_preferences is not supported and has no effect");
     }
 
     @ParameterizedTest
