@@ -7,10 +7,12 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The credentials in MinIO's environment variables, if the AWS SDK finds none. The first request
@@ -54,6 +56,12 @@ final class MinioCredentials implements AwsCredentialsProvider, SdkAutoCloseable
     public AwsCredentials resolveCredentials() {
         AwsCredentialsProvider provider = chosen;
         return (provider == null ? choose() : provider).resolveCredentials();
+    }
+
+    /** Makes the SDK's provider renew credentials that S3 has rejected as expired. */
+    @Override
+    public CompletableFuture<Void> invalidate(AwsCredentialsIdentity identity) {
+        return sdk.invalidate(identity);
     }
 
     private synchronized AwsCredentialsProvider choose() {

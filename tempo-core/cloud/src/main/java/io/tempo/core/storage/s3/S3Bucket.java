@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
@@ -187,7 +188,18 @@ final class S3Bucket implements Bucket {
                         .key(name)
                         .overrideConfiguration(reading)
                         .build();
-        return send(() -> client.headObject(request));
+        try {
+            return send(() -> client.headObject(request));
+        } catch (BucketException e) {
+            if (!(e.getCause() instanceof AwsServiceException refused) || refused.statusCode() != 400) {
+                throw e;
+            }
+            // A response to HEAD has no error code. That of a listing shows expired credentials,
+            // which the SDK then renews.
+            send(() -> client.listObjectsV2(
+                    r -> r.bucket(bucket).prefix(name).maxKeys(1).overrideConfiguration(asking)));
+            return send(() -> client.headObject(request));
+        }
     }
 
     @Override

@@ -63,8 +63,11 @@ final class S3Failures {
     }
 
     private static Kind kind(AwsServiceException e) {
-        // After a clock skew the SDK signs with the server's time.
-        if (e.isThrottlingException() || e.isClockSkewException() || TRANSIENT.contains(code(e))) {
+        // After a clock skew the SDK signs with the server's time, and it renews expired credentials.
+        if (e.isThrottlingException()
+                || e.isClockSkewException()
+                || e.isAuthenticationError()
+                || TRANSIENT.contains(code(e))) {
             return Kind.TRANSIENT;
         }
         return switch (code(e)) {

@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 final class MinioCredentialsTest {
 
@@ -45,6 +50,29 @@ final class MinioCredentialsTest {
         assertThat(provider.resolveCredentials().accessKeyId()).isEqualTo("aws");
         sdkHasCredentials = false;
         assertThatThrownBy(provider::resolveCredentials).hasMessageContaining("no credentials");
+    }
+
+    @Test
+    void theSdkLearnsOfRejectedCredentials() {
+        List<String> rejected = new ArrayList<>();
+        AwsCredentialsProvider caching =
+                new AwsCredentialsProvider() {
+                    @Override
+                    public AwsCredentials resolveCredentials() {
+                        return AwsBasicCredentials.create("aws", "secret");
+                    }
+
+                    @Override
+                    public CompletableFuture<Void> invalidate(AwsCredentialsIdentity identity) {
+                        rejected.add(identity.accessKeyId());
+                        return CompletableFuture.completedFuture(null);
+                    }
+                };
+        AwsCredentialsProvider provider = MinioCredentials.after(caching, environment);
+
+        provider.invalidate(provider.resolveCredentials()).join();
+
+        assertThat(rejected).containsExactly("aws");
     }
 
     @Test

@@ -40,6 +40,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
@@ -109,6 +110,26 @@ class S3FaultsTest {
         assertThat(store.deleteAll(keys, 4)).containsOnlyKeys("t/locked");
 
         assertThat(store.list("")).extracting(ObjectInfo::key).containsExactly("t/locked");
+    }
+
+    @Test
+    void requestsWithAnExpiredTokenAreRetried() throws IOException {
+        // The SDK renews a token only after an error code, which a response to HEAD lacks.
+        AtomicBoolean expired = new AtomicBoolean();
+        faults.refuse(
+                request ->
+                        (request.method().equals("HEAD") ? expired.get() : expired.getAndSet(false))
+                                ? Optional.of(S3Faults.Refusal.error("400 Bad Request", "ExpiredToken", "old"))
+                                : Optional.empty());
+
+        expired.set(true);
+        store.putIfAbsent("t/a", new byte[3]);
+        expired.set(true);
+        assertThat(store.get("t/a")).hasSize(3);
+        expired.set(true);
+        assertThat(store.stat("t/a").size()).isEqualTo(3);
+        expired.set(true);
+        assertThat(store.list("")).extracting(ObjectInfo::key).containsExactly("t/a");
     }
 
     /** Each request meets this fate when it is made for the first time. */
