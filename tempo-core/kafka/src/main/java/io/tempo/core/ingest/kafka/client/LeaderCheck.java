@@ -34,6 +34,10 @@ public final class LeaderCheck implements AutoCloseable {
 
     private final Map<String, Object> settings;
     private final Map<Integer, List<Node>> replicas = new HashMap<>();
+
+    /** Partitions that had at most one replica in the last response, which need no check. */
+    private final Set<Integer> unreplicated = new HashSet<>();
+
     private BrokerConnections brokers;
     private long lastSuccessNanos;
     private boolean closed;
@@ -44,8 +48,8 @@ public final class LeaderCheck implements AutoCloseable {
     }
 
     /**
-     * The current leader epochs by partition, -1 where brokers have none. Partitions are left out
-     * if no in-sync follower responds within a second.
+     * The current leader epochs by partition, -1 where brokers have none or a partition has at most
+     * one replica. Partitions are left out if no follower confirms them within a second.
      *
      * @throws org.apache.kafka.common.KafkaException if the client cannot be created
      */
@@ -59,35 +63,46 @@ public final class LeaderCheck implements AutoCloseable {
             brokers = new BrokerConnections(settings);
             lastSuccessNanos = began;
         }
-        // A late response to an earlier call goes into that call's map.
-        Map<Integer, Integer> epochs = new HashMap<>();
+        // A late response to an earlier call goes into that call's round.
+        Round round = new Round(new HashMap<>(), new HashSet<>());
         Set<Node> asked = new HashSet<>();
-        while (!epochs.keySet().containsAll(partitions)) {
+        while (true) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
+            }
+            // Unreplicated partitions are asked for too, without waiting: they may get replicas.
+            for (int partition : partitions) {
+                List<Node> known = replicas.getOrDefault(partition, List.of());
+                for (Node broker : known.isEmpty() ? brokers.seeds : known) {
+                    if (!asked.contains(broker) && send(broker, topic, round)) {
+                        asked.add(broker);
+                    }
+                }
+            }
+            brokers.client.poll(
+                    unreplicated.containsAll(partitions) ? 0 : POLL_MILLIS,
+                    Time.SYSTEM.milliseconds());
+            Map<Integer, Integer> epochs = new HashMap<>(round.highestEpochs);
+            epochs.keySet().retainAll(round.confirmed);
+            unreplicated.forEach(partition -> epochs.put(partition, -1));
+            if (epochs.keySet().containsAll(partitions)) {
+                lastSuccessNanos = began;
+                return epochs;
             }
             if (System.nanoTime() - began > WAIT.toNanos()) {
                 if (began - lastSuccessNanos > RECONNECT_AFTER.toNanos()) {
                     disconnect();
                 }
-                return Map.copyOf(epochs);
+                return epochs;
             }
-            for (int partition : partitions) {
-                List<Node> known = replicas.getOrDefault(partition, List.of());
-                for (Node broker : known.isEmpty() ? brokers.seeds : known) {
-                    if (!asked.contains(broker) && send(broker, topic, epochs)) {
-                        asked.add(broker);
-                    }
-                }
-            }
-            brokers.client.poll(POLL_MILLIS, Time.SYSTEM.milliseconds());
         }
-        lastSuccessNanos = began;
-        return Map.copyOf(epochs);
     }
 
+    /** The responses to one call, by partition. */
+    private record Round(Map<Integer, Integer> highestEpochs, Set<Integer> confirmed) {}
+
     /** Returns false while the connection is not ready. */
-    private boolean send(Node broker, String topic, Map<Integer, Integer> epochs) {
+    private boolean send(Node broker, String topic, Round round) {
         NetworkClient client = brokers.client;
         long now = Time.SYSTEM.milliseconds();
         if (!client.ready(broker, now)) {
@@ -100,41 +115,59 @@ public final class LeaderCheck implements AutoCloseable {
                         now,
                         /* expectResponse= */ true,
                         BrokerConnections.TIMEOUT_MILLIS,
-                        response -> take(broker, response, epochs)),
+                        response -> take(broker, response, round)),
                 now);
         return true;
     }
 
-    private void take(Node broker, ClientResponse response, Map<Integer, Integer> epochs) {
+    private void take(Node broker, ClientResponse response, Round round) {
         if (!(response.responseBody() instanceof MetadataResponse metadata)) {
             return;
         }
         Map<Integer, Node> live = metadata.brokersById();
         for (MetadataResponse.TopicMetadata topic : metadata.topicMetadata()) {
             for (PartitionMetadata partition : topic.partitionMetadata()) {
+                int number = partition.partition();
+                if (partition.replicaIds.size() <= 1) {
+                    // Azure Event Hubs lists no replicas. WarpStream names any of its agents, which
+                    // come and go, and promises nothing about epochs.
+                    unreplicated.add(number);
+                    replicas.remove(number);
+                    continue;
+                }
+                unreplicated.remove(number);
                 replicas.put(
-                        partition.partition(),
+                        number,
                         partition.replicaIds.stream()
                                 .filter(live::containsKey)
                                 .map(live::get)
                                 .toList());
+                round.highestEpochs.merge(number, partition.leaderEpoch.orElse(-1), Math::max);
                 if (isWitness(broker.id(), partition)) {
-                    epochs.merge(
-                            partition.partition(), partition.leaderEpoch.orElse(-1), Math::max);
+                    round.confirmed.add(number);
                 }
             }
         }
     }
 
     /**
-     * A new leader is elected from the in-sync replicas, and waits for the others before it
-     * acknowledges a record. So they know of it. A leader without any cannot be replaced, so any
-     * broker may report it. Services such as Azure Event Hubs list no replicas at all.
+     * Whether a broker would know of a newer leader that has acknowledged records. A new leader
+     * waits for its in-sync followers, so they know of it.
+     *
+     * <p>A leader without in-sync followers can be replaced by an eligible leader replica
+     * (KIP-966), so another replica must confirm it. Such a successor exists only with {@code
+     * min.insync.replicas} of 2 or more, and needs a follower to acknowledge records. Of two
+     * replicas, that is the former leader, which may therefore confirm itself.
      */
     static boolean isWitness(int broker, PartitionMetadata partition) {
-        List<Integer> inSync = partition.inSyncReplicaIds;
-        return inSync.size() <= 1
-                || (inSync.contains(broker) && !partition.leaderId.equals(Optional.of(broker)));
+        boolean isFollower =
+                partition.replicaIds.contains(broker)
+                        && !partition.leaderId.equals(Optional.of(broker));
+        if (partition.inSyncReplicaIds.size() > 1) {
+            return isFollower && partition.inSyncReplicaIds.contains(broker);
+        }
+        // Without a leader there is no end offset to confirm, and no reason to wait.
+        return isFollower || partition.replicaIds.size() == 2 || partition.leaderId.isEmpty();
     }
 
     private void disconnect() {
@@ -142,6 +175,7 @@ public final class LeaderCheck implements AutoCloseable {
             brokers.close();
             brokers = null;
             replicas.clear();
+            unreplicated.clear();
         }
     }
 
