@@ -23,13 +23,10 @@ import java.util.regex.Pattern;
 
 /**
  * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
- * address}, {@code log}, {@code version}, {@code protocol}, {@code unstoredMillis} and {@code
+ * address}, {@code log}, {@code version}, {@code unstoredMillis} and {@code
  * heartbeat}, a counter; unknown fields are ignored. Thread-safe.
  */
 record MemberObjects(ObjectStore store) {
-
-    /** Release 0.12 takes a member without this number for one of release 0.3. */
-    private static final int PROTOCOL = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberObjects.class);
     private static final String PREFIX = Peer.FOLDER + "members/";
@@ -105,7 +102,6 @@ record MemberObjects(ObjectStore store) {
                         .put("address", member.address())
                         .put("log", member.log().name().toLowerCase(Locale.ROOT))
                         .put("version", member.version())
-                        .put("protocol", PROTOCOL)
                         .put("unstoredMillis", heartbeat.unstored().toMillis())
                         .put("heartbeat", heartbeat.count());
         store.put(key(member.id()), Json.MAPPER.writeValueAsBytes(json));
