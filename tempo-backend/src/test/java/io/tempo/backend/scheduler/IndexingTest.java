@@ -4,14 +4,12 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
-import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits;
 import io.tempo.core.index.IndexCatalog;
@@ -254,38 +252,6 @@ class IndexingTest {
         assertThat(published().dayFiles().getFirst().blocks()).containsExactly(ids(blocks));
         assertThat(server.indexer.run(lost, server.scheduler, Simulation.INDEX_BYTES))
                 .isEqualTo(new BlockJobResult.Indexed(List.of(), ""));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"0", "1"})
-    void whatAWorkerOfAnEarlierVersionReportsIsMadeAgain(int earlierJobs) throws IOException {
-        List<BlockMeta> blocks = day(3, 2);
-        server.turn();
-        IndexStore ofWorker = new IndexStore(server.store, 1 << 20);
-        BlockIndexer worker = new BlockIndexer(ofWorker, new SimpleMeterRegistry());
-        for (int done = 0; done <= earlierJobs; done++) {
-            BlockJob job = server.scheduler.nextIndexJob("worker").orElseThrow();
-            var result =
-                    (BlockJobResult.Indexed)
-                            worker.run(job, server.scheduler, Simulation.INDEX_BYTES);
-            if (done == earlierJobs) {
-                for (IndexEntry file : result.files()) {
-                    byte[] bytes = world.objects.get(file.key());
-                    bytes[bytes.length - 8] = 1;
-                    world.objects.put(file.key(), bytes);
-                }
-            }
-            server.scheduler.report(job.id(), result);
-        }
-
-        assertThat(run(MINUTE)).as("the worker may still be the same").isEmpty();
-        run(MINUTE.multipliedBy(5));
-
-        assertThat(published().dayFiles().getFirst().blocks()).containsExactly(ids(blocks));
-        IndexStore reader = new IndexStore(server.store, 1 << 20);
-        for (IndexEntry file : stored().entries()) {
-            assertThat(reader.open(file).members()).isNotEmpty();
-        }
     }
 
     @Test

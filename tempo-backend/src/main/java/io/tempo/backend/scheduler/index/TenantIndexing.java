@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,13 +33,6 @@ import java.util.stream.Collectors;
 final class TenantIndexing {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantIndexing.class);
-
-    /**
-     * The failure reason when, during an upgrade, an older worker reports an outdated index as
-     * done.
-     */
-    private static final String OLD_WORKER =
-            "the backend-worker has an earlier version; upgrade it";
 
     private final TenantId tenant;
     private final IndexScheduler.Parts parts;
@@ -98,26 +90,17 @@ final class TenantIndexing {
         Set<UUID> left = ids(job.inputs());
         running.removeAll(left);
         String reason = result instanceof BlockJobResult.Failed(String text) ? text : "";
-        Set<UUID> outdated = new HashSet<>();
         if (result instanceof BlockJobResult.Indexed(List<IndexEntry> made, String problem)) {
-            List<IndexEntry> usable = new ArrayList<>();
-            for (IndexEntry file : made) {
-                if (!parts.store().hasEarlierVersion(file)) {
-                    usable.add(file);
-                    file.blocks().forEach(left::remove);
-                } else if (!file.isDayFile()) {
-                    outdated.addAll(file.blocks());
-                }
-            }
-            files.add(usable);
-            reason = usable.size() < made.size() ? OLD_WORKER : problem;
+            made.forEach(file -> file.blocks().forEach(left::remove));
+            files.add(made);
+            reason = problem;
         }
         if (job.operation() instanceof BlockJob.IndexDay(LocalDate day)
                 && left.size() == job.inputs().size()) {
             planner.madeNothing(day);
         }
         // The job may have left files unreported, or have found some missing or damaged.
-        if (!outdated.containsAll(left)
+        if (!left.isEmpty()
                 || !parts.blocks().blocks(tenant).ids().containsAll(ids(job.inputs()))) {
             files.invalidateCatalog();
         }

@@ -444,17 +444,6 @@ public final class IndexStore {
         return IndexCatalog.of(entries);
     }
 
-    /**
-     * Whether a file has an earlier version of the format or a part; false if it cannot be read.
-     */
-    public boolean hasEarlierVersion(IndexEntry file) {
-        try {
-            return open(file).isOutdated();
-        } catch (IOException e) {
-            return e instanceof IndexVersionException version && version.isEarlier();
-        }
-    }
-
     private IndexEntry checked(IndexEntry index) {
         try {
             return new IndexEntry(

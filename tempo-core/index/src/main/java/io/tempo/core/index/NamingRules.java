@@ -18,9 +18,6 @@ final class NamingRules {
     /** Each file that follows the current rules has this part, with one empty page. */
     private static final String MARKER = "naming-rules.3";
 
-    /** Release 0.12 would rebuild a file without its marker again and again. */
-    private static final String PREVIOUS_MARKER = "naming-rules.2";
-
     /** Name prefixes of the parts with facts, rollups and flat tables. */
     private static final List<String> COMPUTED =
             List.of(
@@ -36,7 +33,6 @@ final class NamingRules {
 
     /** Marks a file as one that follows the current rules. */
     static void mark(IndexWriter writer) throws IOException {
-        writer.pageBeyondLimit(PREVIOUS_MARKER, new byte[0]);
         writer.pageBeyondLimit(MARKER, new byte[0]);
     }
 

@@ -130,11 +130,11 @@ final class IndexStoreTest {
                 assertThatThrownBy(() -> indexes.open(earlier)).hasMessageContaining("log records");
             } else {
                 assertThat(matching(earlier, "{ name = `SELECT` }")).containsExactly(0);
+                assertThat(indexes.open(earlier).isOutdated()).isTrue();
             }
-            assertThat(indexes.hasEarlierVersion(earlier)).isTrue();
             assertThat(day(meta).blocks()).isEmpty();
-            assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
-            assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
+            assertThat(indexes.open(index(meta)).isOutdated()).isFalse();
+            assertThat(indexes.open(day(meta)).isOutdated()).isFalse();
         }
     }
 
@@ -162,11 +162,10 @@ final class IndexStoreTest {
                 .allMatch(part -> (file.pageCount(part) > 0) == isCurrent);
         assertThat(matching(stored, "{ span.id = `1-7` }")).containsExactly(0);
         assertThat(matching(stored, "{ span.id = `2-7` }")).isEmpty();
-        assertThat(indexes.hasEarlierVersion(stored)).isEqualTo(!isCurrent);
+        assertThat(file.isOutdated()).isEqualTo(!isCurrent);
         assertThat(day(meta).blocks().isEmpty()).isEqualTo(!isCurrent);
         for (IndexEntry rebuilt : List.of(index(meta), day(meta))) {
-            assertThat(indexes.hasEarlierVersion(rebuilt)).isFalse();
-            assertThat(indexes.open(rebuilt).pageCount("naming-rules.2")).isOne();
+            assertThat(indexes.open(rebuilt).isOutdated()).isFalse();
         }
     }
 

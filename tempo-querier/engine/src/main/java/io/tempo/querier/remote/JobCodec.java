@@ -22,10 +22,6 @@ import io.tempo.core.jobs.Window;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.traceql.Hints;
-import io.tempo.core.traceql.Position;
-import io.tempo.core.traceql.Query;
-import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -153,7 +149,7 @@ final class JobCodec {
     private static SeriesMessage series(SeriesTask task) {
         MetricsRequest request = task.plan().request();
         return SeriesMessage.newBuilder()
-                .setQuery(withZeros(task))
+                .setQuery(task.query())
                 .setStartNanos(request.axis().startNanos())
                 .setEndNanos(request.axis().endNanos())
                 .setStepNanos(request.axis().stepNanos())
@@ -164,17 +160,6 @@ final class JobCodec {
                 .setGroupHalvings(request.groupHalvings())
                 .setEncoding(PartialSeries.ENCODING).setWholeSides(task.wholeSides())
                 .build();
-    }
-
-    /** Release 0.12 counts values below 2 in a histogram only with this hint. Later ones ignore it. */
-    private static String withZeros(SeriesTask task) {
-        if (!task.query().contains("histogram_over_time")) {
-            return task.query();
-        }
-        Query query = TraceQl.parseAndValidate(task.query());
-        List<Hints.Hint> hints = new ArrayList<>(query.hints().list());
-        hints.addFirst(new Hints.Hint("zeros", Static.TRUE, Position.NONE));
-        return new Query(query.body(), new Hints(hints)).text();
     }
 
     /** The time in transit makes this later than the true start, which only asks for more spans. */

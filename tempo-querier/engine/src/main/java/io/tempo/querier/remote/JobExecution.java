@@ -30,7 +30,7 @@ record JobExecution(int maxMessageBytes) {
     private static final Logger log = LoggerFactory.getLogger(JobExecution.class);
 
     /** Ends the message about a process whose release is no longer supported. */
-    static final String TOO_OLD = "runs a release before 0.10; upgrade one release at a time";
+    static final String TOO_OLD = "runs a release that is too old; upgrade one release at a time";
 
     /**
      * The protocol of jobs, which queriers, live-stores and replicas announce. It is a set of bits,

@@ -41,7 +41,7 @@ import java.util.List;
 /** The messages of the diagnosis, which consecutive releases must both understand. */
 final class FactWireTest {
 
-    private static final String RELEASED = "rows-0.10.csv";
+    private static final String RELEASED = "rows-0.13.csv";
 
     private static ByteString bytes(String base64) {
         return ByteString.copyFrom(Base64.getDecoder().decode(base64));
@@ -70,7 +70,7 @@ final class FactWireTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvFileSource(resources = RELEASED)
-    void messagesOfVersion010AreReadAndWrittenUnchanged(
+    void messagesOfVersion013AreReadAndWrittenUnchanged(
             String name, int listed, int fragments, int withErrors, String query, String result)
             throws IOException {
         Job job =

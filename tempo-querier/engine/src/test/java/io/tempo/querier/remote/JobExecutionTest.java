@@ -15,7 +15,6 @@ import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.FrontendKit;
@@ -154,19 +153,19 @@ final class JobExecutionTest {
     }
 
     @Test
-    void aResultOfVersion09IsRefused() {
+    void aResultWithoutAllBitsOfTheProtocolIsRefused() {
         RecentJobOutcome.Builder outcome =
                 RecentJobOutcome.newBuilder().setDone(JobDone.getDefaultInstance()).setProtocol(0x103);
 
         assertThat(JobExecution.checkProtocol(outcome.build()).getFailed().getMessage())
-                .isEqualTo("it runs a release before 0.10; upgrade one release at a time");
+                .isEqualTo("it runs a release that is too old; upgrade one release at a time");
         outcome.setProtocol(0x303);
         assertThat(JobExecution.checkProtocol(outcome.build()).hasDone()).isTrue();
     }
 
-    /** Without these, version 0.10 would fall back to older formats or distrust the result. */
+    /** Without these, version 0.13 would refuse the message. */
     @Test
-    void messagesKeepTheFieldsThatVersion010Checks() {
+    void messagesKeepTheFieldsThatVersion013Checks() {
         Job job = seriesJob();
         JobMessage message = JobCodec.encode(job);
         JobResult result =
@@ -209,18 +208,5 @@ final class JobExecutionTest {
     void whatIsTheFaultOfTheJobFailsEverywhere() {
         assertThat(failure(JOB, new IllegalStateException("a bug")))
                 .isEqualTo(JobFailureKind.INTERNAL);
-    }
-
-    @Test
-    void aHistogramAsksThePreviousReleaseForItsZeros() {
-        SeriesTask task =
-                new SeriesTask(
-                        "{ } | histogram_over_time(duration) with (zeros=false)",
-                        new MetricsRequest(TimeAxis.instant(1, 10), true, 0, 1 << 20));
-        Job job = new Job.Scan(TenantId.SINGLE_TENANT, task, new Scope.Places(List.of(), List.of()));
-
-        String sent = JobCodec.encode(job).getSeries().getQuery();
-
-        assertThat(TraceQl.parseAndValidate(sent).hints().findBoolean("zeros")).contains(true);
     }
 }

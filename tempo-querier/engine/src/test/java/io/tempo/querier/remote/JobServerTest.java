@@ -134,7 +134,7 @@ final class JobServerTest {
                                 .build());
 
         assertThat(frontend.error.get())
-                .hasMessageContaining("querier old runs a release before 0.10");
+                .hasMessageContaining("querier old runs a release that is too old");
         assertThat(kit.queue.slots()).isOne();
     }
 

@@ -81,10 +81,7 @@ final class GroupedSeries extends UnitSeries {
     void add(UnitSeries other) {
         GroupedSeries theirs = (GroupedSeries) other;
         for (int g = 0; g < theirs.keys.size(); g++) {
-            // A process of release 0.12 sends all groups.
-            if (unit.counts(theirs.keys.get(g))) {
-                accumulator.add(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
-            }
+            accumulator.add(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
         }
         addExemplars(theirs);
     }
@@ -92,9 +89,7 @@ final class GroupedSeries extends UnitSeries {
     /** As {@link PartialSeries#subtract}. */
     void subtract(GroupedSeries theirs) {
         for (int g = 0; g < theirs.keys.size(); g++) {
-            if (unit.counts(theirs.keys.get(g))) {
-                accumulator.subtract(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
-            }
+            accumulator.subtract(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
         }
     }
 
