@@ -182,7 +182,7 @@ final class BlockJobCodec {
                 .anyMatch(rule -> ExpiredTraces.hasChangedSince(revision, rule.getQuery()))) {
             throw new IOException(
                     "a rule of trace_retention matches other traces here than in the"
-                        + " backend-scheduler's version; upgrade the backend-scheduler");
+                            + " backend-scheduler's version; upgrade the backend-scheduler");
         }
         return new ExpiredTraces(
                 message.getRulesList().stream()

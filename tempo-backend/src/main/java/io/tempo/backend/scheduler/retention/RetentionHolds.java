@@ -307,8 +307,8 @@ public final class RetentionHolds {
         String detail = CHANGED_QUERIES + LAST_VERSIONS.get(revision);
         LOG.warn(
                 "{}: check the rules at positions {} of tenant {}; docs/upgrading.md lists the"
-                    + " changes to TraceQL. The rules are applied after {} of running time"
-                    + " (backend_worker.compaction.bulk_delete_delay)",
+                        + " changes to TraceQL. The rules are applied after {} of running time"
+                        + " (backend_worker.compaction.bulk_delete_delay)",
                 detail,
                 rules,
                 tenant.id(),

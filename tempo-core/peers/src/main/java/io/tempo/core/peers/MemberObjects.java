@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 
 /**
  * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
- * address}, {@code log}, {@code version}, {@code unstoredMillis} and {@code
- * heartbeat}, a counter; unknown fields are ignored. Thread-safe.
+ * address}, {@code log}, {@code version}, {@code unstoredMillis} and {@code heartbeat}, a counter;
+ * unknown fields are ignored. Thread-safe.
  */
 record MemberObjects(ObjectStore store) {
 
