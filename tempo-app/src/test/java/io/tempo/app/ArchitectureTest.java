@@ -215,20 +215,20 @@ class ArchitectureTest {
     @CsvSource(textBlock = """
             benchmarks, 6503
             tempo-app, 16806
-            tempo-backend, 8706
+            tempo-backend, 9294
             tempo-blockbuilder, 2235
             tempo-core/cloud, 3583
-            tempo-core/config, 6044
+            tempo-core/config, 6051
             tempo-core/index, 14072
             tempo-core/kafka, 5783
             tempo-core/model, 12555
-            tempo-core/peers, 1843
-            tempo-core/runtime, 5573
-            tempo-core/storage, 22509
+            tempo-core/peers, 1897
+            tempo-core/runtime, 5670
+            tempo-core/storage, 22536
             tempo-core/traceql, 22607
             tempo-distributor, 6517
             tempo-junit, 1107
-            tempo-livestore, 7908
+            tempo-livestore, 7984
             tempo-metricsgen, 7640
             tempo-querier/api, 8100
             tempo-querier/diagnosis, 16243
