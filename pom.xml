@@ -396,6 +396,12 @@
         <tempo.example.skip>${skipTests}</tempo.example.skip>
       </properties>
     </profile>
+    <!-- A test that is named shows its output, such as the progress of fresh seeds. -->
+    <profile>
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile></properties>
+    </profile>
     <!-- Only what "full" adds, directly after a "verify", whose classes and jars it uses. -->
     <profile>
       <id>full-only</id>
