@@ -87,13 +87,13 @@ public final class LeaderCheck implements AutoCloseable {
             unreplicated.forEach(partition -> epochs.put(partition, -1));
             if (epochs.keySet().containsAll(partitions)) {
                 lastSuccessNanos = began;
-                return epochs;
+                return Map.copyOf(epochs);
             }
             if (System.nanoTime() - began > WAIT.toNanos()) {
                 if (began - lastSuccessNanos > RECONNECT_AFTER.toNanos()) {
                     disconnect();
                 }
-                return epochs;
+                return Map.copyOf(epochs);
             }
         }
     }
