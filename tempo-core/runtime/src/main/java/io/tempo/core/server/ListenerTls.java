@@ -8,9 +8,14 @@ import com.linecorp.armeria.server.ServerListener;
 import com.linecorp.armeria.server.ServerTlsConfig;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.ChannelMatcher;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.tasks.PeriodicTask;
@@ -188,7 +193,11 @@ public final class ListenerTls {
                         "cannot reload a listener's certificate, the previous one stays in use",
                         metrics,
                         certificates::reload);
+        // Armeria would wait for all of the time to stop if a client has not begun its handshake.
+        ChannelGroup connections = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+        ChannelMatcher silent = channel -> channel.pipeline().get(SslHandler.class) == null;
         server.port(address, SessionProtocol.HTTPS)
+                .childChannelPipelineCustomizer(pipeline -> connections.add(pipeline.channel()))
                 .tlsProvider(
                         new Provider(certificates),
                         ServerTlsConfig.builder()
@@ -200,6 +209,7 @@ public final class ListenerTls {
                         ServerListener.builder()
                                 .whenStarted(_ -> reloader.start(RELOAD_INTERVAL))
                                 .whenStopping(_ -> reloader.close())
+                                .whenStopping(_ -> connections.close(silent))
                                 .build());
     }
 

@@ -23,11 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 import javax.net.ssl.HttpsURLConnection;
 
@@ -95,6 +97,37 @@ class ListenerTlsTest {
     void withoutAuthoritiesAnyCertificateOfAClientWillDo() throws IOException {
         try (Server server = start(old.certificate(), old.key(), "", "RequireAnyClientCert")) {
             assertThat(status(server, old, renewed)).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void aConnectionWithoutAHandshakeDoesNotDelayTheStop() throws Exception {
+        ListenerTlsConfig config =
+                new ListenerTlsConfig(
+                        "",
+                        new Secret(""),
+                        "",
+                        old.certificate().toString(),
+                        old.key().toString(),
+                        "",
+                        "");
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        Server server =
+                Servers.builder(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                ListenerTls.of("tls", config, List.of(), ""),
+                                gate,
+                                Duration.ofDays(1))
+                        .idleTimeoutMillis(0)
+                        .childChannelPipelineCustomizer(_ -> accepted.complete(null))
+                        .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
+                        .build();
+        try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), Servers.start(server))) {
+            accepted.join();
+
+            Eventually.until("the server has stopped", server.stop()::isDone);
+
+            assertThat(silent.getInputStream().read()).isEqualTo(-1);
         }
     }
 
