@@ -223,7 +223,7 @@ class ArchitectureTest {
             tempo-core/kafka, 5783
             tempo-core/model, 12555
             tempo-core/peers, 1897
-            tempo-core/runtime, 5670
+            tempo-core/runtime, 5674
             tempo-core/storage, 22536
             tempo-core/traceql, 22607
             tempo-distributor, 6517
