@@ -169,9 +169,9 @@ export function stepOf({ start, end }: Range): number {
   return ROUND.find((seconds) => seconds * MOST_STEPS >= end - start) ?? long;
 }
 
-/** One value for each series, for the whole of a range. */
+/** One value for each series, for the whole of a range. It counts stored spans, unless the query has a hint for weights. */
 export async function valuesOf(query: string, range: Range, signal?: AbortSignal): Promise<Series[]> {
-  return (await askMetrics({ q: query, ...range }, signal)).series ?? [];
+  return (await askMetrics({ q: withHint(query, 'extrapolate=false'), ...range }, signal)).series ?? [];
 }
 
 /** The number of spans that a query selects in a range. */
