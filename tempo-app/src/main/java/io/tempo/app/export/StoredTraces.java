@@ -236,7 +236,7 @@ final class StoredTraces {
                         .withDedicatedColumns(metas.getLast().dedicatedColumns())
                         .withLineage(BlockLineage.of(metas));
         return new BlockMerger(spec, others, to::create, _ -> Runtime.getRuntime().maxMemory() / 4)
-                .merge(readers)
+                .mergeKnownColumns(readers)
                 .meta();
     }
 

@@ -196,8 +196,10 @@ public final class BlockRewriter {
     private BlockJobResult merge(
             BlockJob job, List<BlockReader> inputs, DropFilter filter, JobMemory memory)
             throws IOException {
+        // A failure would exclude all inputs from compaction and from trace_retention.
+        boolean isCompaction = job.operation() instanceof BlockJob.Merge || inputs.size() > 1;
         for (BlockReader input : inputs) {
-            if (job.operation() instanceof BlockJob.Merge && input.rewriteObstacle().isPresent()) {
+            if (isCompaction && input.rewriteObstacle().isPresent()) {
                 return new BlockJobResult.Oversized(
                         List.of(input.meta().blockId()), input.rewriteObstacle().get());
             }

@@ -8,8 +8,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.config.Limits.TraceRetention;
 import io.tempo.core.json.Json;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -76,6 +78,23 @@ final class BlocksOfNewerTempoTest {
 
         assertThat(world.spans()).containsExactly(1L, 11L, 21L, 31L);
         assertThat(world.live()).hasSize(2).contains(unknown);
+    }
+
+    @Test
+    void aBlockWithAnUnknownColumnDoesNotStopTheRetentionOfOthers() throws IOException {
+        TraceRetention rule =
+                new TraceRetention("{ span:id = `0000000000000015` }", Duration.ofHours(1));
+        world.policies.put(
+                TENANT,
+                Simulation.keep(
+                        new RetentionPolicy(Duration.ZERO, "key", List.of(rule), 0, false)));
+        pass();
+        withColumn(world.block(1, 11), "Future", Type.BYTE_ARRAY);
+        world.block(21, 31);
+
+        passDays();
+
+        assertThat(world.spans()).containsExactly(1L, 11L, 31L);
     }
 
     @Test

@@ -100,15 +100,22 @@ public final class BlockMerger {
      *     of the last input that has one
      * @throws DamagedInputException if an input cannot be read
      * @throws InterruptedIOException if the thread is interrupted
-     * @throws IOException if the merged block cannot be written
+     * @throws IOException if an input has unknown columns, or the merged block cannot be written
      */
     public Merged merge(List<BlockReader> inputs) throws IOException {
-        List<MergeInput> open = new ArrayList<>();
-        RowGroupNames.OfMerge names = new RowGroupNames.OfMerge();
         for (BlockReader input : inputs) {
             if (input.rewriteObstacle().isPresent()) {
                 throw new IOException(input.rewriteObstacle().get());
             }
+        }
+        return mergeKnownColumns(inputs);
+    }
+
+    /** As {@link #merge}, but drops unknown columns, so the result must not replace its inputs. */
+    public Merged mergeKnownColumns(List<BlockReader> inputs) throws IOException {
+        List<MergeInput> open = new ArrayList<>();
+        RowGroupNames.OfMerge names = new RowGroupNames.OfMerge();
+        for (BlockReader input : inputs) {
             open.add(new MergeInput(input, spec, schema, filter, names));
         }
         try {
