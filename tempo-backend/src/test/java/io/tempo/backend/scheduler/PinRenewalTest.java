@@ -14,6 +14,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
+import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
 /** A pin keeps the spans that arrive after it. Spans 1 to 9 belong to the pinned trace. */
 final class PinRenewalTest {
@@ -39,6 +41,18 @@ final class PinRenewalTest {
             server.turn();
             server.workAll();
         }
+    }
+
+    private void redactKeepingLaterSpans() throws IOException {
+        server.scheduler
+                .redactions()
+                .submit(
+                        TENANT,
+                        new TraceSelector(List.of(new TraceId(0, 1)), null, null, null, true),
+                        false,
+                        "test");
+        run(Duration.ofSeconds(1));
+        assertThat(simulation.spans()).containsExactly(11L);
     }
 
     private Pin onlyPin() throws IOException {
@@ -165,18 +179,68 @@ final class PinRenewalTest {
     }
 
     @Test
+    void aTraceThatOutgrowsTheHeapKeepsItsPinAndHoldsUpNoRetention() throws IOException {
+        simulation.pin(1);
+        // The block stores the text once, but as protobuf the spans have 2.4 GB.
+        TestSpans spans = new TestSpans();
+        String text = "x".repeat(120_000);
+        long nanos = simulation.clock.instant().getEpochSecond() * 1_000_000_000L;
+        for (long span = 2; span < 20_000; span++) {
+            spans.begin(1, span, 1).name(text).time(nanos, 1).end();
+        }
+        simulation.write(TENANT, UUID.randomUUID(), spans.columns());
+        server.poller.poll();
+        server.turn();
+        assertThat(server.failures()).isEmpty();
+
+        List<String> requests = new ArrayList<>();
+        simulation.objects.failWhen((_, key) -> requests.add(key));
+        server.turn();
+        assertThat(requests).as("a second attempt").noneMatch(key -> key.endsWith(".otlp"));
+        assertThat(spansOf(onlyPin())).containsExactly(1L);
+    }
+
+    @Test
+    void anUnexpectedFailureHoldsUpNoRetention() throws IOException {
+        simulation.policies.put(TENANT, Simulation.keepFor(Duration.ofDays(1), "retention"));
+        simulation.block(simulation.clock.instant().minus(Duration.ofDays(2)), 11);
+        simulation.pin(1);
+        simulation.block(2);
+        server.poller.poll();
+        simulation.objects.failWhen((_, key) -> {
+            if (key.endsWith(".otlp")) {
+                throw new OutOfMemoryError("Java heap space");
+            }
+        });
+
+        server.turn();
+
+        assertThat(simulation.spans()).containsExactly(2L);
+    }
+
+    @Test
+    void aRedactionThatKeepsLaterSpansKeepsALaterPinThatWasJustRenewed() throws IOException {
+        simulation.block(1, 11);
+        run(Duration.ofSeconds(1));
+        redactKeepingLaterSpans();
+        simulation.pass(Duration.ofHours(2));
+
+        simulation.pin(2);
+        Pin pin = onlyPin();
+        pins.renew(pin, pins.description(pin).orElseThrow(), simulation.otlp(2, 3), Long.MAX_VALUE);
+        for (int hour = 0; hour < 4; hour++) {
+            run(Duration.ofHours(1));
+        }
+
+        assertThat(server.scheduler.redactions().of(TENANT).getFirst().done()).isNotNull();
+        assertThat(spansOf(onlyPin())).containsExactly(2L, 3L);
+    }
+
+    @Test
     void aNewPinDoesNotGetSpansFromBlocksThatARedactionHasReplaced() throws IOException {
         simulation.block(1, 11);
         run(Duration.ofSeconds(1));
-        server.scheduler
-                .redactions()
-                .submit(
-                        TENANT,
-                        new TraceSelector(List.of(new TraceId(0, 1)), null, null, null, true),
-                        false,
-                        "test");
-        run(Duration.ofSeconds(1));
-        assertThat(simulation.spans()).containsExactly(11L);
+        redactKeepingLaterSpans();
 
         simulation.pin(2);
         simulation.block(2, 3);

@@ -22,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * The pins that one redaction removes. It lists the store itself, since a polled list may lack new
@@ -88,10 +87,16 @@ final class RedactedPins {
     /**
      * Deletes pins of the traces that the redaction names, or has found in blocks or in pins.
      *
+     * @param keepsCommitted whether to keep the committed pins, with their other versions
      * @return the number of traces that had such pins
      */
-    int delete(Redaction redaction, Predicate<Pin> which) throws IOException {
-        List<Pin> all = pins.list(tenant).stream().filter(which).toList();
+    int delete(Redaction redaction, boolean keepsCommitted) throws IOException {
+        List<Pin> all = new ArrayList<>(pins.list(tenant));
+        if (keepsCommitted) {
+            Set<String> kept =
+                    all.stream().filter(Pin::isCommitted).map(Pin::lineage).collect(toSet());
+            all.removeIf(pin -> kept.contains(pin.lineage()));
+        }
         Set<TraceId> chosen =
                 selectors.chosen(redaction, traces, all.stream().map(Pin::trace).collect(toSet()));
         for (Pin pin : all) {

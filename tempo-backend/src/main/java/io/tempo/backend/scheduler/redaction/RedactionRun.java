@@ -25,7 +25,6 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
-import io.tempo.core.storage.pins.Pin;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +41,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -268,7 +266,7 @@ public final class RedactionRun {
         }
         Optional<String> damage = damage(known, failed, examined);
         if (examined && damage.isPresent() && !hasDeletedPins && redaction.rewritten() == null) {
-            deletePins(redaction, _ -> true);
+            deletePins(redaction, false);
             hasDeletedPins = true;
         }
         // Other processes may know the missing blocks, and find the traces there.
@@ -323,9 +321,9 @@ public final class RedactionRun {
     }
 
     /** If there were such pins, the state is {@code rewriting} again. */
-    private void deletePins(Redaction redaction, Predicate<Pin> which) throws IOException {
+    private void deletePins(Redaction redaction, boolean keepsCommitted) throws IOException {
         stateStore.check();
-        int found = pins.delete(redaction, which);
+        int found = pins.delete(redaction, keepsCommitted);
         if (found > 0) {
             change(r -> r.withFound(found));
         }
@@ -497,7 +495,7 @@ public final class RedactionRun {
             if (obstacle.isPresent()) {
                 return obstacle;
             }
-            deletePins(redaction, _ -> true);
+            deletePins(redaction, false);
             parts.local().addLaterCopies(redaction);
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.clocks().now()));
@@ -569,7 +567,7 @@ public final class RedactionRun {
         }
         if (obstacle.isEmpty() && own.purged()) {
             // A process that crashed while it was pinning may have left spans since.
-            deletePins(redaction, pin -> !traces.keepLaterSpans() || !pin.isCommitted());
+            deletePins(redaction, traces.keepLaterSpans());
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;

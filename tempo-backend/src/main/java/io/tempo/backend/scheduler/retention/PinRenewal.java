@@ -53,6 +53,9 @@ public final class PinRenewal {
     /** As in the query-frontend of monolithic mode: parsed spans take many times their size. */
     private static final long MAX_PIN_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
+    /** A trace that has outgrown the limit is never turned into objects as a whole. */
+    private static final int SPANS_AT_A_TIME = 64;
+
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
@@ -131,7 +134,8 @@ public final class PinRenewal {
         try {
             step.run();
             return true;
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            // Retention runs after this pass, and one pin must not stop it for all tenants.
             WARNINGS.warn(
                     subject,
                     "cannot add later spans to {}, will retry: {}",
@@ -236,9 +240,8 @@ public final class PinRenewal {
                 if (fragment != null && pinnedBytes == 0) {
                     pinnedBytes = read(pin, trace);
                 }
-                if (fragment != null && !trace.partial()) {
-                    int[] spans = IntStream.range(0, fragment.spanCount).toArray();
-                    trace.add(TraceEncoder.toTrace(fragment, spans, 0, spans.length));
+                if (fragment != null) {
+                    add(fragment, trace);
                 }
             } catch (IOException e) {
                 failure = e;
@@ -253,6 +256,15 @@ public final class PinRenewal {
             throw failure;
         }
         progress.checkedInPass = pass;
+    }
+
+    /** Adds the spans of a fragment, until the trace is too large. */
+    private static void add(SpanColumns fragment, TraceCombiner trace) {
+        int[] spans = IntStream.range(0, fragment.spanCount).toArray();
+        for (int from = 0; from < spans.length && !trace.partial(); from += SPANS_AT_A_TIME) {
+            int count = Math.min(SPANS_AT_A_TIME, spans.length - from);
+            trace.add(TraceEncoder.toTrace(fragment, spans, from, count));
+        }
     }
 
     /** The fragment of a pin's trace in a block; null if there is none. */
