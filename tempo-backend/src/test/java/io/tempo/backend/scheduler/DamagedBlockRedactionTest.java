@@ -190,6 +190,31 @@ final class DamagedBlockRedactionTest {
         assertThat(simulation.spans()).containsExactly(21L, 31L);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletingAllTracesKeepsThoseThatBeginWhileAMetaIsUnreadable(boolean isRepaired)
+            throws IOException {
+        BlockMeta damaged = simulation.block(1);
+        simulation.block(11);
+        String key = BlockStore.key(TENANT, damaged.blockId(), BlockStore.META);
+        byte[] intact = simulation.objects.get(key);
+        simulation.objects.put(key, new byte[intact.length]);
+        submit(new TraceSelector(List.of(), "{ }", null, null, true), false);
+        run(Duration.ofDays(2));
+        simulation.block(21);
+        run(Duration.ofDays(2));
+
+        if (isRepaired) {
+            simulation.objects.put(key, intact);
+        } else {
+            simulation.takeAway(damaged.blockId());
+        }
+        runForHours();
+
+        assertThat(redaction().state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(21L);
+    }
+
     /** Trace 2 has two spans, but its readable fragment has one. */
     @ParameterizedTest
     @CsvSource({"data.parquet, 11", "meta.json, '1, 11'"})

@@ -416,7 +416,10 @@ public final class RedactionRun {
         if (isSearching(redaction)) {
             unsearched.addAll(failedBlocks);
             gaps = unsearched.size() + otherGaps;
-            if (gaps > 0 && redaction.searchedUntil() == null && known.missing().isEmpty()) {
+            // A block without its meta may end even later, if a clock was wrong. Its traces are
+            // then missed, which is accepted only if the request asks to keep later spans.
+            boolean hasEnd = known.missing().isEmpty() || traces.keepLaterSpans();
+            if (gaps > 0 && redaction.searchedUntil() == null && hasEnd) {
                 Instant until = endOfSearch(known.blocks());
                 change(r -> r.withSearchedUntil(until));
             }
