@@ -210,6 +210,12 @@ class OverridesTest {
                     720h | | block_retention: 90d | block_retention: 3d | block_retention: 3d
                     720h | | block_retention: 90d | block_retention: 0s |
                     720h | | block_retention: 3d, errors=90d | | block_retention: 90d
+                    720h | | block_retention: 3d, errors=90d | block_retention: 30d | block_retention: 30d, errors=90d
+                    720h | | errors=0s | block_retention: 30d | block_retention: 30d, errors=0s
+                    720h | | errors=90d | block_retention: 100d | block_retention: 100d
+                    720h | | errors=90d | block_retention: 3d, health=1d | block_retention: 3d, health=1d
+                    720h | slow=120d | errors=90d | block_retention: 3d | block_retention: 3d, trace_retention: [{query: '{ name = "slow" }', retention: 120d}, {query: '{ name = "errors" }', retention: 90d}]
+                    720h | health=1d | errors=90d | block_retention: 3d | block_retention: 3d, trace_retention: [{query: '{ name = "errors" }', retention: 90d}, {query: '{ name = "health" }', retention: 3d}]
                     720h | | health=1d | |
                     720h | | errors=0s | | block_retention: 36500d
                     720h | | errors=90d | errors=90d | errors=90d

@@ -4,7 +4,9 @@ import io.tempo.core.config.Limits;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The values that a tenant's entry takes from the entry {@code "*"}, after {@link InheritedLimits}
@@ -69,8 +71,31 @@ final class WildcardLimits {
             // The defaults' rules did not apply under "*", so they must not drop traces earlier.
             Duration blocks = ofBlocks(compaction.duration(RETENTION));
             Duration least = blocks.compareTo(longest) < 0 ? blocks : longest;
-            inherit(compaction, RULES, atLeast(least, compaction.sections(RULES)));
+            List<Section> rules = atLeast(least, compaction.sections(RULES));
+            // With the worker's retention, a rule would also drop traces from the spared blocks.
+            boolean isWorkers = compaction.duration(RETENTION).isZero();
+            inherit(compaction, RULES, isWorkers ? rules : withLongerRules(blocks, rules));
         }
+    }
+
+    /**
+     * Adds the rules of {@code "*"} that keep traces longer than an entry's blocks. The first
+     * matching rule decides, so the longest come first.
+     */
+    private List<Section> withLongerRules(Duration blocks, List<Section> rules) {
+        List<Section> longer =
+                wildcard.section("compaction").sections(RULES).stream()
+                        .filter(rule -> retentionOf(rule).compareTo(blocks) > 0)
+                        .toList();
+        return longer.isEmpty()
+                ? rules
+                : Stream.concat(rules.stream(), longer.stream())
+                        .sorted(Comparator.comparing(WildcardLimits::retentionOf).reversed())
+                        .toList();
+    }
+
+    private static Duration retentionOf(Section rule) {
+        return finite(rule.duration("retention"));
     }
 
     private static void inherit(Section block, String key, Object value) {
@@ -89,7 +114,7 @@ final class WildcardLimits {
     private static List<Section> atLeast(Duration least, List<Section> rules) {
         List<Section> copies = rules.stream().map(Section::copy).toList();
         for (Section rule : copies) {
-            if (finite(rule.duration("retention")).compareTo(least) < 0) {
+            if (retentionOf(rule).compareTo(least) < 0) {
                 rule.set("retention", least);
             }
         }
