@@ -215,16 +215,16 @@ class ArchitectureTest {
     @CsvSource(textBlock = """
             benchmarks, 6503
             tempo-app, 16806
-            tempo-backend, 9294
+            tempo-backend, 9311
             tempo-blockbuilder, 2235
             tempo-core/cloud, 3583
-            tempo-core/config, 6051
+            tempo-core/config, 6067
             tempo-core/index, 14072
             tempo-core/kafka, 5783
             tempo-core/model, 12555
             tempo-core/peers, 1897
             tempo-core/runtime, 5674
-            tempo-core/storage, 22536
+            tempo-core/storage, 22541
             tempo-core/traceql, 22607
             tempo-distributor, 6517
             tempo-junit, 1107

@@ -135,6 +135,11 @@ public record Redaction(
         return withFound(0).change(next -> next.search = step);
     }
 
+    /** This redaction's selector, without the traces that began after {@link #searchedUntil}. */
+    public TraceSelector withoutLaterTraces(TraceSelector selector) {
+        return searchedUntil == null ? selector : selector.until(searchedUntil);
+    }
+
     /** With the end of the first search. */
     public Redaction withSearchedUntil(Instant time) {
         return change(next -> next.searchedUntil = time);

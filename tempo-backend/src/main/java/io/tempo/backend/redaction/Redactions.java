@@ -173,7 +173,7 @@ public final class Redactions {
             // A trace that the search finds later, by other spans, loses its copy then.
             if (traces.needsSearch()
                     && redaction.search() != Redaction.Search.COMPLETE
-                    && traces.selects(spans)) {
+                    && redaction.withoutLaterTraces(traces).selects(spans)) {
                 return true;
             }
         } catch (IllegalArgumentException | TraceQlEvaluationException unknown) {

@@ -178,6 +178,8 @@ final class DamagedBlockRedactionTest {
         simulation.block(21);
         run(Duration.ofHours(3));
         simulation.block(31);
+        assertThat(mayPin(31)).isTrue();
+        Pin later = simulation.pin(31);
 
         if (isRepaired) {
             repair(damaged);
@@ -188,6 +190,7 @@ final class DamagedBlockRedactionTest {
 
         assertThat(redaction().state()).isEqualTo(State.DONE);
         assertThat(simulation.spans()).containsExactly(21L, 31L);
+        assertThat(pinned()).containsExactly(later.trace());
     }
 
     @ParameterizedTest

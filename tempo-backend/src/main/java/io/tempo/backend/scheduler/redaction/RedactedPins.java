@@ -53,7 +53,7 @@ final class RedactedPins {
     }
 
     /** Finds the pinned traces that the redaction selects, each with the spans of all its pins. */
-    Found search() throws IOException {
+    Found search(Redaction redaction) throws IOException {
         Found found = new Found(new ArrayList<>(), new ArrayList<>());
         Set<TraceId> named = Set.copyOf(traces.traceIds());
         for (List<Pin> ofTrace :
@@ -61,7 +61,7 @@ final class RedactedPins {
             TraceId trace = ofTrace.getFirst().trace();
             try {
                 if ((traces.query() != null || named.contains(trace))
-                        && (!traces.needsSearch() || matches(ofTrace))) {
+                        && (!traces.needsSearch() || matches(redaction, ofTrace))) {
                     found.traces.add(trace);
                 }
             } catch (IOException | TraceQlEvaluationException e) {
@@ -73,13 +73,13 @@ final class RedactedPins {
         return found;
     }
 
-    private boolean matches(List<Pin> ofTrace) throws IOException {
+    private boolean matches(Redaction redaction, List<Pin> ofTrace) throws IOException {
         if (!verdicts.containsKey(ofTrace)) {
             TraceCombiner combiner = new TraceCombiner(0);
             for (Pin pin : ofTrace) {
                 combiner.add(TracesData.parseFrom(pins.otlp(pin).orElse(new byte[0])));
             }
-            verdicts.put(ofTrace, traces.selects(combiner.copy()));
+            verdicts.put(ofTrace, redaction.withoutLaterTraces(traces).selects(combiner.copy()));
         }
         return verdicts.get(ofTrace);
     }

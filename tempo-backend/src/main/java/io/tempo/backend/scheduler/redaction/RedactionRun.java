@@ -243,7 +243,7 @@ public final class RedactionRun {
             return Optional.empty();
         }
         if (!unreadablePins.isEmpty() && redaction.search() == Search.INCOMPLETE) {
-            unreadablePins = pins.search().unreadable();
+            unreadablePins = pins.search(redaction).unreadable();
         }
         KnownBlocks known;
         List<BlockFailure> failed;
@@ -307,7 +307,7 @@ public final class RedactionRun {
 
     /** Adds the matching pinned traces to those found in blocks, so that both lose them all. */
     private void searchPins(Redaction redaction) throws IOException {
-        RedactedPins.Found found = pins.search();
+        RedactedPins.Found found = pins.search(redaction);
         if (redaction.dryRun() && !found.unreadable().isEmpty()) {
             warn(redaction, found.unreadable().getFirst());
         }
