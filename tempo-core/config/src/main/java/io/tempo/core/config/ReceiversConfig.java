@@ -170,7 +170,7 @@ public record ReceiversConfig(
 
         /** The idle timeout of {@code keepalive} if it has one, or else {@link #idleTimeout}. */
         public Duration effectiveIdleTimeout() {
-            return keepalive.flatMap(HttpKeepalive::idleTimeout).orElse(idleTimeout);
+            return keepalive().flatMap(HttpKeepalive::idleTimeout).orElse(idleTimeout());
         }
     }
 

@@ -296,7 +296,7 @@ class OverridesTest {
                         artificial_delay, creation_grace_period, retry_info_enabled
                         F:4:49: overrides.a.metrics_generator.span_name_sanitization: expected one \
                         of dry_run, enabled, found 'drop'
-                        F:5:1: other: unknown key; known here: overrides\
+                        F:5:1: other: unknown key; known here: overrides, profiles\
                         """
                                 .replace("F:", file + ":"));
         assertThatThrownBy(() -> startWith("overrides: {per_tenant_override_config: /no/such}"))

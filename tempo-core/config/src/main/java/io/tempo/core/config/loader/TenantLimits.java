@@ -96,15 +96,6 @@ public record TenantLimits(
         List<ConfigProblem> warnings = new ArrayList<>();
         notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
         Map<String, Section> byTenant = new LinkedHashMap<>();
-        for (YamlNode.Entry entry : root.entries()) {
-            if (!entry.key().equals("overrides") && !entry.key().equals(LimitProfiles.KEY)) {
-                problems.add(
-                        new ConfigProblem(
-                                entry.position(),
-                                entry.key(),
-                                "unknown key; known here: overrides, profiles"));
-            }
-        }
         LimitProfiles profiles =
                 new LimitProfiles(entries(root, LimitProfiles.KEY, "profiles", problems), problems);
         Reader reader =
@@ -114,6 +105,15 @@ public record TenantLimits(
         profiles.forEach((path, limits) -> reader.decode(limits, path, new Decoder()));
         if (problems.isEmpty()) {
             entries(root, "overrides", "tenants", problems).forEach(reader::tenant);
+        }
+        for (YamlNode.Entry entry : root.entries()) {
+            if (!entry.key().equals("overrides") && !entry.key().equals(LimitProfiles.KEY)) {
+                problems.add(
+                        new ConfigProblem(
+                                entry.position(),
+                                entry.key(),
+                                "unknown key; known here: overrides, profiles"));
+            }
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
