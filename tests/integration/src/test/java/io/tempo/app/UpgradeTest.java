@@ -18,6 +18,7 @@ import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
 import io.tempo.integration.SplitOrders;
 import io.tempo.integration.TempoClient;
+import io.tempo.integration.TestTempo;
 import io.tempo.integration.diagnosis.AlertmanagerProcess;
 
 import org.junit.jupiter.api.AfterEach;
@@ -153,11 +154,16 @@ final class UpgradeTest {
     private void upgrade(String yaml, List<Member> receivers, Member frontend) throws Exception {
         for (Member member : members) {
             member.configure(yaml);
-            member.start(previousJar);
         }
-        members.forEach(Member::awaitReady);
-        sendMinute(receivers, 0);
-        Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+        // The pages of the first minute must be exact, so one replica stores it alone. With
+        // several, a busy owner's spans are stored by another one too.
+        boolean hasReplicas = receivers.size() > 1;
+        List<Member> early = hasReplicas ? List.of(frontend) : members;
+        startPrevious(early);
+        sendMinute(hasReplicas ? early : receivers, 0);
+        startPrevious(members.stream().filter(member -> !early.contains(member)).toList());
+        Eventually.passes(
+                "all spans have arrived", () -> sent.getFirst().checkSpans(frontend.client));
         Eventually.value("there is an index", this::areIndexesCurrent, all -> !all.isEmpty());
 
         List<S3Object> unaffected =
@@ -192,8 +198,10 @@ final class UpgradeTest {
             System.out.println("the pages are right; indexes are current: " + current);
         } while (current.isEmpty() || current.contains(false));
         rule.awaitAllExpired();
-        finish(load, frontend);
-        for (SplitOrders orders : sent) {
+        int exactFrom = hasReplicas ? Integer.MAX_VALUE : 0;
+        finish(load, frontend, exactFrom);
+        // The diagnosis counts the duplicates of replicas until compaction has removed them.
+        for (SplitOrders orders : hasReplicas ? List.of(sent.getFirst()) : sent) {
             orders.checkPages(frontend.client);
         }
         // The files of a block that was compacted meanwhile may be deleted.
@@ -205,13 +213,14 @@ final class UpgradeTest {
                 "%d indexes needed no rebuild, and the %d that are live had none%n",
                 unaffected.size(), live.size());
 
-        if (receivers.size() > 1) {
+        if (hasReplicas) {
             // Requests now also reach replicas that are stopping, and are retried at others.
+            int firstOfNewVersion = sent.size();
             load = startLoad(receivers);
             for (Member member : members) {
                 member.replace(newJar);
             }
-            finish(load, frontend);
+            finish(load, frontend, firstOfNewVersion);
         }
 
         if (Boolean.getBoolean("upgrade.back")) {
@@ -220,9 +229,14 @@ final class UpgradeTest {
             for (Member member : members) {
                 replace(member, previousJar, frontend);
             }
-            finish(load, frontend);
+            finish(load, frontend, exactFrom);
             System.out.println("went back; indexes are of the new version: " + areIndexesCurrent());
         }
+    }
+
+    private void startPrevious(List<Member> some) {
+        some.forEach(member -> member.start(previousJar));
+        some.forEach(Member::awaitReady);
     }
 
     /** Checks the pages afterwards, and meanwhile too unless the member is their only server. */
@@ -292,24 +306,54 @@ final class UpgradeTest {
         return load;
     }
 
-    private void finish(FutureTask<Void> load, Member frontend) throws Exception {
+    /**
+     * Ends the load, and checks that nothing is lost.
+     *
+     * @param exactFrom the first minute in which no span may count twice. Replicas of 0.13 neither
+     *     mark the spans that they store twice, nor heed the marks of later versions
+     */
+    private void finish(FutureTask<Void> load, Member frontend, int exactFrom) throws Exception {
         sending = false;
         load.get();
         redactions.awaitDone();
-        Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+        Eventually.passes("all spans have arrived", () -> checkSpans(frontend, exactFrom));
         rule.check();
         alert.checkContinued();
     }
 
-    private void checkSpans(Member frontend) throws IOException, InterruptedException {
-        for (SplitOrders orders : sent) {
-            orders.checkSpans(frontend.client);
+    private void checkSpans(Member frontend, int exactFrom)
+            throws IOException, InterruptedException {
+        sent.getFirst().checkSpans(frontend.client);
+        int spansPerMinute = distinctSpans(frontend, 0);
+        assertThat(spansPerMinute).isPositive();
+        for (int minute = 1; minute < sent.size(); minute++) {
+            if (minute >= exactFrom) {
+                sent.get(minute).checkSpans(frontend.client);
+            } else {
+                assertThat(distinctSpans(frontend, minute))
+                        .as("distinct spans of minute %d", minute)
+                        .isEqualTo(spansPerMinute);
+            }
         }
+    }
+
+    /** The aggregate makes every version join the fragments of traces, which drops duplicates. */
+    private int distinctSpans(Member frontend, int minute)
+            throws IOException, InterruptedException {
+        String query = TestTempo.encode("{ } | count() > 0 | count_over_time()");
+        String path =
+                "/api/metrics/query?start=%d&end=%d&q=%s"
+                        .formatted(startOf(minute), startOf(minute) + 60, query);
+        return frontend.client.json(path).at("/series/0/value").asInt();
+    }
+
+    private long startOf(int minute) {
+        return firstSecond + 180L * minute;
     }
 
     private void sendMinute(List<Member> receivers, int pauseMillis)
             throws InterruptedException, ExecutionException {
-        SplitOrders orders = new SplitOrders(firstSecond + 180L * sent.size(), sent.size());
+        SplitOrders orders = new SplitOrders(startOf(sent.size()), sent.size());
         List<Future<?>> pushes = new ArrayList<>();
         try (ExecutorService connections = Executors.newFixedThreadPool(CONNECTIONS)) {
             for (byte[] request : orders.requests()) {
