@@ -69,8 +69,9 @@ final class OpenRedactions {
         return "{ name = \"%s\" }".formatted(route(account));
     }
 
+    /** The aggregate joins fragments, which drops the duplicates of the previous release. */
     private long count(int account) throws IOException, InterruptedException {
-        String query = TestTempo.encode(query(account) + " | count_over_time()");
+        String query = TestTempo.encode(query(account) + " | count() > 0 | count_over_time()");
         return frontend.json("/api/metrics/query?since=2h&q=" + query)
                 .at("/series/0/value")
                 .asLong();
