@@ -30,6 +30,7 @@ final class RuntimeLimitsTest {
     @TempDir private Path folder;
     @AutoClose private final HttpClient client = HttpClient.newHttpClient();
     @AutoClose private TempoProcess tempo;
+    private int sentSpans;
 
     private void start() throws Exception {
         Files.writeString(
@@ -196,15 +197,16 @@ final class RuntimeLimitsTest {
         assertThat(status("GET", refusals, "", "X-Scope-OrgID", "")).isEqualTo(401);
     }
 
-    private static String span() {
+    /** Each call returns another span, since a retry is not counted as usage. */
+    private String span() {
         return """
         {'resourceSpans': [{
           'resource': {'attributes': [{'key': 'service.name', 'value': {'stringValue': 'cart'}}]},
           'scopeSpans': [{'spans': [{
-            'traceId': '0af7651916cd43dd8448eb211c80319c', 'spanId': 'b7ad6b7169203331',
+            'traceId': '0af7651916cd43dd8448eb211c80319c', 'spanId': '%2$016x',
             'startTimeUnixNano': '%1$d000000000', 'endTimeUnixNano': '%1$d500000000'}]}]}]}
         """
-                .formatted(Instant.now().getEpochSecond());
+                .formatted(Instant.now().getEpochSecond(), ++sentSpans);
     }
 
     private void sendAndCount() throws Exception {
