@@ -89,6 +89,9 @@ public record TraceSelector(
         Query parsed;
         try {
             parsed = TraceQl.parseAndValidate(query);
+            if (!parsed.isMetrics()) {
+                MatchingTraces.checkForDeletion(parsed);
+            }
         } catch (TraceQlException e) {
             throw new IllegalArgumentException("the query: " + e.getMessage(), e);
         }

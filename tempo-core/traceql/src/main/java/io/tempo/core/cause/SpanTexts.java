@@ -451,7 +451,7 @@ final class SpanTexts {
                 .computeIfAbsent(
                         key,
                         _ ->
-                                new FieldExpression.Attribute(written, false, key, Position.NONE)
+                                new FieldExpression.Attribute(written, key, Position.NONE)
                                         .text());
     }
 

@@ -6,6 +6,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.LogRecordConditions;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
@@ -80,6 +81,24 @@ public final class MatchingTraces {
                         && plan.fieldsRead().stream().allMatch(MatchingTraces::isOfResourceOrId);
         return new MatchingTraces(
                 plan, 0, 0, isOfResources ? Records.OF_TRACES_WITHOUT_SPANS : Records.NONE);
+    }
+
+    /**
+     * Checks that a search may choose traces to delete. Of several values in a trace, {@code trace.} sees only one, so
+     * it would keep traces that have the unwanted value.
+     *
+     * @throws TraceQlException if it has that scope
+     */
+    public static void checkForDeletion(Query query) {
+        for (FieldExpression.Field field : QueryPlan.of(query).fieldsRead()) {
+            if (field instanceof FieldExpression.Attribute attribute && attribute.origin() == Origin.TRACE) {
+                throw new TraceQlException(
+                        TraceQlException.Kind.UNSUPPORTED,
+                        field.at(),
+                        "redactions and retention rules cannot use %s, which is only one of a trace's values: write %s, which matches any span"
+                                .formatted(field.text(), new FieldExpression.Attribute(Scope.UNSCOPED, attribute.name(), field.at()).text()));
+            }
+        }
     }
 
     private static boolean isOfResourceOrId(FieldExpression.Field field) {

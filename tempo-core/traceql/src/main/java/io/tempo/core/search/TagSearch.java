@@ -149,7 +149,7 @@ public final class TagSearch implements TraceSearch {
     }
 
     private static Field attribute(Scope scope, String key) {
-        return new Attribute(scope, false, key, Position.NONE);
+        return new Attribute(scope, key, Position.NONE);
     }
 
     private static FieldExpression compare(Operator operator, Field field, Static value) {

@@ -90,6 +90,7 @@ final class TagValueReader {
                     SPAN_ID,
                     SPAN_PARENT_ID,
                     SPAN_CHILD_COUNT,
+                    SELF_TIME,
                     NESTED_SET_LEFT,
                     NESTED_SET_RIGHT,
                     NESTED_SET_PARENT,

@@ -75,7 +75,7 @@ public final class TagValues {
         Intrinsic intrinsic = UNSCOPED_NAMES.get(name);
         return intrinsic != null
                 ? new IntrinsicField(intrinsic, Position.NONE)
-                : new Attribute(Scope.UNSCOPED, false, name, Position.NONE);
+                : new Attribute(Scope.UNSCOPED, name, Position.NONE);
     }
 
     /** The words that a query can compare a field with, whatever the data; none for others. */

@@ -342,10 +342,8 @@ final class CanonicalText {
     }
 
     private void attribute(Attribute attribute) {
-        if (attribute.parent()) {
-            out.append("parent.");
-        }
-        if (!attribute.parent() || attribute.scope() != Scope.UNSCOPED) {
+        out.append(attribute.origin().prefix());
+        if (attribute.origin() == Origin.OWN || attribute.scope() != Scope.UNSCOPED) {
             out.append(attribute.scope().word()).append('.');
         }
         String name = attribute.name();
@@ -362,10 +360,12 @@ final class CanonicalText {
             return true;
         }
         if (attribute.scope() == Scope.UNSCOPED) {
-            // ".5" is a number, and "parent.span.x" is x on the parent span.
-            if (attribute.parent()
-                    ? name.startsWith("span.") || name.startsWith("resource.")
-                    : Characters.isDigit(name.charAt(0))) {
+            // ".5" is a number, "parent.span.x" is x on the parent span, and "trace.id" is refused.
+            if (attribute.origin() == Origin.OWN
+                    ? Characters.isDigit(name.charAt(0))
+                    : name.startsWith("span.")
+                            || name.startsWith("resource.")
+                            || (attribute.origin() == Origin.TRACE && Intrinsics.isOfTrace(name))) {
                 return true;
             }
         }

@@ -51,17 +51,34 @@ public sealed interface FieldExpression
     }
 
     /** Something that a span has: an attribute or an intrinsic. */
-    sealed interface Field extends FieldExpression permits Attribute, IntrinsicField {}
+    sealed interface Field extends FieldExpression permits Attribute, IntrinsicField {
+
+        /** The span from which the value is read. */
+        default Origin origin() {
+            return Origin.OWN;
+        }
+    }
 
     /**
      * An attribute: {@code span.http.method}.
      *
      * @param scope where it is looked up
-     * @param parent whether it is looked up on the parent span: {@code parent.span.x}; then the
-     *     scope is {@link Scope#UNSCOPED}, {@link Scope#SPAN} or {@link Scope#RESOURCE}
+     * @param origin the span on which it is looked up; unless that is {@link Origin#OWN}, the scope
+     *     is {@link Scope#UNSCOPED}, {@link Scope#SPAN} or {@link Scope#RESOURCE}
      * @param name its key, without quotes and escapes
      */
-    record Attribute(Scope scope, boolean parent, String name, Position at) implements Field {}
+    record Attribute(Scope scope, Origin origin, String name, Position at) implements Field {
+
+        /** An attribute of the span itself. */
+        public Attribute(Scope scope, String name, Position at) {
+            this(scope, Origin.OWN, name, at);
+        }
+
+        /** The same attribute, looked up on the span itself. */
+        public Attribute own() {
+            return new Attribute(scope, name, at);
+        }
+    }
 
     /** An intrinsic: {@code duration}. */
     record IntrinsicField(Intrinsic intrinsic, Position at) implements Field {}

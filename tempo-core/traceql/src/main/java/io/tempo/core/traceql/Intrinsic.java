@@ -12,6 +12,8 @@ public enum Intrinsic {
     /** 16 lower-case hex digits; zeros for a root. */
     SPAN_PARENT_ID("span:parentID", StaticType.STRING, Level.SPAN),
     SPAN_CHILD_COUNT("span:childCount", StaticType.INT, Level.SPAN),
+    /** Not in Tempo. The part of the span's duration that none of its children covers. */
+    SELF_TIME("span:selfTime", StaticType.DURATION, Level.SPAN),
     /** Not in Tempo. A word of {@link io.tempo.core.model.SpanOutcome}. */
     SPAN_OUTCOME("span:outcome", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. The name without what differs from request to request. */

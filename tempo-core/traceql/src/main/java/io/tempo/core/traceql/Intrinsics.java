@@ -46,6 +46,11 @@ final class Intrinsics {
         return SCOPED.containsKey(word);
     }
 
+    /** Whether {@code trace:} and a word is an intrinsic. */
+    static boolean isOfTrace(String word) {
+        return scoped("trace", word).isPresent();
+    }
+
     static Optional<Intrinsic> scoped(String scope, String word) {
         return Optional.ofNullable(SCOPED.getOrDefault(scope, Map.of()).get(word));
     }

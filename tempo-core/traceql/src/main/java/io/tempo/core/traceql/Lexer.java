@@ -164,7 +164,7 @@ final class Lexer {
             number();
         } else if (c == '.') {
             pos++;
-            attribute(start, Scope.UNSCOPED, false);
+            attribute(start, Scope.UNSCOPED, Origin.OWN);
         } else if (c == '"' || c == '`') {
             StringLiteral literal = StringLiteral.read(text, pos);
             pos = literal.end();
@@ -183,7 +183,7 @@ final class Lexer {
         }
         String word = text.substring(start, pos);
         char next = peek(pos);
-        if (next == '.' && word.equals("parent")) {
+        if (next == '.' && (word.equals("parent") || word.equals("trace"))) {
             pos++;
             Scope scope = Scope.UNSCOPED;
             for (Scope nested : List.of(Scope.SPAN, Scope.RESOURCE)) {
@@ -193,14 +193,14 @@ final class Lexer {
                     break;
                 }
             }
-            attribute(start, scope, true);
+            attribute(start, scope, word.equals("parent") ? Origin.PARENT : Origin.TRACE);
             return;
         }
         if (next == '.') {
             for (Scope scope : Scope.values()) {
                 if (scope.word().equals(word)) {
                     pos++;
-                    attribute(start, scope, false);
+                    attribute(start, scope, Origin.OWN);
                     return;
                 }
             }
@@ -214,7 +214,7 @@ final class Lexer {
     }
 
     /** Reads the name; {@code pos} is just behind the scope's dot. */
-    private void attribute(int start, Scope scope, boolean parent) {
+    private void attribute(int start, Scope scope, Origin origin) {
         int nameStart = pos;
         StringBuilder name = new StringBuilder();
         while (pos < text.length()) {
@@ -232,13 +232,18 @@ final class Lexer {
             throw new BadToken(
                     pos, "expected an attribute name after '" + text.substring(start, pos) + "'");
         }
+        if (origin == Origin.TRACE && scope == Scope.UNSCOPED && Intrinsics.isOfTrace(text.substring(nameStart, pos))) {
+            throw new BadToken(
+                    nameStart - 1,
+                    "an intrinsic has a colon: write trace:%s, or trace.\"%s\" for an attribute of that name".formatted(name, name));
+        }
         Position at = position(start, pos);
         tokens.add(
                 new Token(
                         Token.Type.ATTRIBUTE,
                         text.substring(start, pos),
                         null,
-                        new Attribute(scope, parent, name.toString(), at),
+                        new Attribute(scope, origin, name.toString(), at),
                         at));
     }
 

@@ -184,7 +184,7 @@ public final class LogRecordConditions {
     private static boolean excludesRecords(Field field, Static value) {
         return switch (field) {
             case FieldExpression.Attribute attribute ->
-                    attribute.scope() == Scope.SPAN && !attribute.parent();
+                    attribute.scope() == Scope.SPAN && attribute.origin() == Origin.OWN;
             case IntrinsicField(Intrinsic intrinsic, _) ->
                     intrinsic == Intrinsic.NAME
                             || value.equals(new Static.StatusValue(Status.ERROR))

@@ -2,6 +2,7 @@ package io.tempo.core.traceql;
 
 import com.google.common.math.LongMath;
 
+import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -166,7 +167,7 @@ public final class SpanRelations {
             case FieldExpression.NotExists absent -> relates(absent.operand());
             case IntrinsicField(Intrinsic intrinsic, _) ->
                     intrinsic != Intrinsic.TRACE_ID && TraceFilterQuery.needsTrace(intrinsic);
-            case FieldExpression.Attribute attribute -> attribute.parent();
+            case Attribute attribute -> attribute.origin() != Origin.OWN;
             case FieldExpression.Words words -> words.words().count() > 1;
             case Literal _ -> false;
         };
@@ -225,6 +226,8 @@ public final class SpanRelations {
         for (FieldExpression condition : operands(filter, Operator.AND)) {
             if (isPlain(condition)) {
                 ofOneSpan.add(condition);
+            } else if (condition instanceof FieldExpression.Exists(Attribute field, Position at) && field.origin() == Origin.TRACE) {
+                required.add(new FieldExpression.Exists(field.own(), at));
             } else if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
                 operands(any, Operator.OR).stream()
                         .map(SpanRelations::required)
@@ -239,11 +242,16 @@ public final class SpanRelations {
                         .each()
                         .forEach(word -> required.add(new FieldExpression.Words(word, words.at())));
             } else if (condition
-                            instanceof BinaryOperation(Operator operator, Field field, Literal _, _)
+                            instanceof BinaryOperation(Operator operator, Field field, Literal value, _)
                     && operator.isBoolean()
                     && !operator.isLogical()) {
                 if (ErrorConditions.isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)) {
                     required.add(ErrorConditions.ofSomeSpan((BinaryOperation) condition));
+                } else if (field instanceof Attribute attribute && attribute.origin() == Origin.TRACE) {
+                    // The span that gives the trace its value passes the same test, in whichever fragment it is.
+                    required.add(new BinaryOperation(operator, attribute.own(), value, condition.at()));
+                } else if (isLeastSelfTime(field, operator, value)) {
+                    ofOneSpan.add(new BinaryOperation(operator, new IntrinsicField(Intrinsic.DURATION, field.at()), value, condition.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
                 }
@@ -253,6 +261,15 @@ public final class SpanRelations {
                 .reduce((a, b) -> new BinaryOperation(Operator.AND, a, b, a.at()))
                 .ifPresent(required::addFirst);
         return required;
+    }
+
+    /** Whether a comparison sets a lower limit for the self time, which the span's duration then also meets. */
+    private static boolean isLeastSelfTime(Field field, Operator operator, Literal limit) {
+        return field instanceof IntrinsicField(Intrinsic intrinsic, _)
+                && intrinsic == Intrinsic.SELF_TIME
+                && (operator == Operator.GREATER || operator == Operator.GREATER_EQUAL)
+                && limit.value() instanceof Static.DurationValue(long nanos)
+                && nanos > 0;
     }
 
     /**

@@ -71,6 +71,8 @@ public final class TraceFilterQuery {
                                     + " with &&");
                 }
             }
+            case FieldExpression.Attribute attribute when attribute.origin() == Origin.TRACE ->
+                    throw invalid("the scope trace. is not supported by this filter: write " + attribute.own().text());
             case Literal _, FieldExpression.Attribute _ -> {}
         }
     }
@@ -88,6 +90,7 @@ public final class TraceFilterQuery {
                     ROOT_SERVICE_NAME,
                     TRACE_ID,
                     SPAN_CHILD_COUNT,
+                    SELF_TIME,
                     NESTED_SET_LEFT,
                     NESTED_SET_RIGHT,
                     NESTED_SET_PARENT,

@@ -180,9 +180,9 @@ final class Validator {
 
     static boolean isNeverNil(FieldExpression expression) {
         return expression instanceof IntrinsicField
-                || (expression instanceof Attribute(Scope scope, boolean parent, String key, _)
+                || (expression instanceof Attribute(Scope scope, Origin origin, String key, _)
                         && scope == Scope.RESOURCE
-                        && !parent
+                        && origin == Origin.OWN
                         && key.equals("service.name"));
     }
 

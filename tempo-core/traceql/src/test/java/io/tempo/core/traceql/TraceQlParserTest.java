@@ -191,7 +191,7 @@ class TraceQlParserTest {
     }
 
     private static Attribute attribute(Scope scope, String name) {
-        return new Attribute(scope, false, name, Position.NONE);
+        return new Attribute(scope, name, Position.NONE);
     }
 
     @ParameterizedTest

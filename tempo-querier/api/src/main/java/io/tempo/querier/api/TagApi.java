@@ -14,6 +14,7 @@ import io.tempo.core.tempopb.SearchTagsResponse;
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.TagQuery;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
@@ -189,8 +190,9 @@ final class TagApi {
             throw ApiException.badRequest(
                     "invalid tag name " + Parameters.quoted(tag) + ": " + e.getMessage());
         }
-        return values(
-                parameters, caller, field, filter(parameters, caller), TagApi::typed, partial);
+        // The value of a trace may be on a span that the filter does not match, and in another fragment.
+        SpanFilter filter = field.origin() == Origin.TRACE ? SpanFilter.ALL : filter(parameters, caller);
+        return values(parameters, caller, field, filter, TagApi::typed, partial);
     }
 
     private static SearchTagValuesV2Response typed(TagAnswer<TagValues> found) {

@@ -60,11 +60,12 @@ final class ScanLimits {
         chosen.removeIf(scan -> scan.job().scope().isStored());
         chosen.addAll(ranked.subList(0, count));
         String warning =
-                "only %d of %d parts of the time range were searched%s: use a shorter range to search all"
+                "only %d of %d parts of the time range were searched%s%s: use a shorter range to search all"
                         .formatted(
                                 count,
                                 stored.size(),
-                                isLongest ? ", those with the longest traces" : "");
+                                isLongest ? ", those with the longest traces" : "",
+                                task.needsWholeTraces() ? ", without joining split traces" : "");
         return new Choice(chosen, new Coverage.Subset(Optional.of(warning)));
     }
 

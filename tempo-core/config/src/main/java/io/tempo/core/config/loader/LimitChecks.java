@@ -3,6 +3,8 @@ package io.tempo.core.config.loader;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Section;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
@@ -40,8 +42,11 @@ final class LimitChecks {
 
     private void query(String query, String path) {
         try {
-            if (TraceQl.parseAndValidate(query).isMetrics()) {
+            Query parsed = TraceQl.parseAndValidate(query);
+            if (parsed.isMetrics()) {
                 problem(path, "expected a search query, found a metrics query");
+            } else {
+                MatchingTraces.checkForDeletion(parsed);
             }
         } catch (TraceQlException e) {
             problem(path, e.getMessage());

@@ -252,7 +252,7 @@ record ViewQuery(
         }
 
         private static Attribute column(Dimension dimension, Position at) {
-            return new Attribute(Scope.SPAN, false, dimension.key(), at);
+            return new Attribute(Scope.SPAN, dimension.key(), at);
         }
 
         private <T> T uncovered(T expression) {

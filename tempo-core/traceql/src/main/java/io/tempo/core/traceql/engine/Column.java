@@ -12,7 +12,15 @@ import io.tempo.core.traceql.Intrinsic;
 sealed interface Column {
 
     /** Numbers, of the runtime type that they have in the language. */
-    record Numbers(NumberField field, byte type, Level level) implements Column {}
+    record Numbers(NumberField field, byte type, Level level, boolean withoutChildren) implements Column {
+
+        /** What remains of the durations; see {@link TableContext#numbers}. */
+        static final Numbers SELF_TIME = new Numbers(NumberField.SPAN_DURATION, Type.DURATION, Level.SPAN, true);
+
+        Numbers(NumberField field, byte type, Level level) {
+            this(field, type, level, false);
+        }
+    }
 
     /** Text. */
     record Text(StringField field, Level level) implements Column {}
@@ -53,12 +61,7 @@ sealed interface Column {
         NOTHING
     }
 
-    /** Whether the field is looked up on the parent span. */
-    static boolean ofParent(Field field) {
-        return field instanceof Attribute attribute && attribute.parent();
-    }
-
-    /** Where the field is; that of a {@code parent.} attribute as if it were the span's own. */
+    /** Where the field is; that of a {@code parent.} or {@code trace.} attribute as if it were the span's own. */
     static Column of(Field field) {
         return switch (field) {
             case Attribute attribute ->
@@ -89,6 +92,7 @@ sealed interface Column {
             case SPAN_PARENT_ID -> Id.SPAN_PARENT_ID;
             case SPAN_CHILD_COUNT ->
                     new Numbers(NumberField.SPAN_CHILD_COUNT, Type.INT, Level.SPAN);
+            case SELF_TIME -> Numbers.SELF_TIME;
             case NESTED_SET_LEFT ->
                     new Numbers(NumberField.SPAN_NESTED_SET_LEFT, Type.INT, Level.SPAN);
             case NESTED_SET_RIGHT ->

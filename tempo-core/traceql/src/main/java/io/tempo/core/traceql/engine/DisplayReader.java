@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.Origin;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,6 @@ final class DisplayReader {
     private final TableContext context;
     private final DisplayedFields.Shown shown;
     private final Column column;
-    private final boolean ofParent;
     private final Part own;
     private final Part fallback;
     private final Cell cell = new Cell();
@@ -22,7 +22,6 @@ final class DisplayReader {
     DisplayReader(TableContext context, DisplayedFields.Shown shown) {
         this.context = context;
         this.shown = shown;
-        this.ofParent = Column.ofParent(shown.field());
         this.column = Column.of(shown.field());
         if (column instanceof Column.UnscopedKey unscoped) {
             own = new Part(new Column.Key(AttributeScope.SPAN, unscoped.key()));
@@ -53,7 +52,7 @@ final class DisplayReader {
 
     /** The value to show, or null. */
     Value read(int span) {
-        int s = ofParent ? context.parents()[span] : span;
+        int s = field().origin() == Origin.OWN ? span : context.origins(field())[span];
         if (s < 0) {
             return null;
         }

@@ -116,8 +116,7 @@ final class DisplayedFields {
 
     static String key(Field field) {
         return switch (field) {
-            case Attribute attribute ->
-                    attribute.parent() ? "parent." + attribute.name() : attribute.name();
+            case Attribute attribute -> attribute.origin().prefix() + attribute.name();
             case IntrinsicField intrinsic -> intrinsic.intrinsic().text();
         };
     }

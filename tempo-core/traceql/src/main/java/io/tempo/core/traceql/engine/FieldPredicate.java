@@ -1,10 +1,12 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Static;
 
 /**
@@ -16,7 +18,7 @@ final class FieldPredicate extends Predicate {
 
     private final TableContext context;
     private final Column column;
-    private final boolean ofParent;
+    private final Field field;
     private final FieldTest test;
     private final boolean isBoolean;
 
@@ -26,7 +28,7 @@ final class FieldPredicate extends Predicate {
     FieldPredicate(TableContext context, Field field, FieldTest test, boolean isBoolean) {
         this.context = context;
         this.column = Column.of(field);
-        this.ofParent = Column.ofParent(field);
+        this.field = field;
         this.test = test;
         this.isBoolean = isBoolean;
     }
@@ -49,26 +51,26 @@ final class FieldPredicate extends Predicate {
         }
         if (isImpossible()) {
             spans.clearAll();
-        } else if (ofParent) {
-            retainByParent(spans);
+        } else if (field.origin() != Origin.OWN) {
+            retainByOtherSpans(spans);
         } else {
             retainOwn(spans);
         }
     }
 
-    private void retainByParent(Bits spans) {
-        int[] parents = context.parents();
+    private void retainByOtherSpans(Bits spans) {
+        int[] origins = context.origins(field);
         Bits wanted = Bits.none(spans.size());
         for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
-            if (parents[s] >= 0) {
-                wanted.set(parents[s]);
+            if (origins[s] >= 0) {
+                wanted.set(origins[s]);
             }
         }
         retainOwn(wanted);
-        boolean withoutParent = test instanceof FieldTest.Presence p && !p.present();
+        boolean withoutOrigin = test instanceof FieldTest.Presence p && !p.present();
         for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
-            int parent = parents[s];
-            if (parent < 0 ? !withoutParent : !wanted.get(parent)) {
+            int origin = origins[s];
+            if (origin < 0 ? !withoutOrigin : !wanted.get(origin)) {
                 spans.clear(s);
             }
         }
@@ -196,7 +198,10 @@ final class FieldPredicate extends Predicate {
             case Column.Numbers numbers -> {
                 NumberTest number = numberTest(numbers.type());
                 yield number == null
-                        || table.bounds(numbers.field()).map(number::mayPass).orElse(true);
+                        || table.bounds(numbers.field())
+                                .map(stored -> numbers.withoutChildren() ? stored.union(new Bounds(0, 0)) : stored)
+                                .map(number::mayPass)
+                                .orElse(true);
             }
             case Column.Computed _ -> true;
             case Column.Id id -> true;
@@ -238,7 +243,7 @@ final class FieldPredicate extends Predicate {
     int cost() {
         int base =
                 switch (column) {
-                    case Column.Numbers numbers -> 2;
+                    case Column.Numbers numbers -> numbers.withoutChildren() ? 30 : 2;
                     case Column.Text text -> 4;
                     case Column.Computed _ -> 40;
                     case Column.Id id -> 6;
@@ -254,6 +259,6 @@ final class FieldPredicate extends Predicate {
                 };
         boolean regex =
                 test instanceof FieldTest.Comparison comparison && comparison.operator().isRegex();
-        return base + spread + (regex ? 4 : 0) + (ofParent ? 20 : 0);
+        return base + spread + (regex ? 4 : 0) + (field.origin() == Origin.OWN ? 0 : 20);
     }
 }

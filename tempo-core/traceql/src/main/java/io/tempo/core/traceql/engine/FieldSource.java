@@ -7,6 +7,7 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.Origin;
 
 /** Reads one field of single spans. For one thread. */
 abstract class FieldSource {
@@ -22,7 +23,7 @@ abstract class FieldSource {
     static FieldSource of(TableContext context, Field field) {
         Column column = Column.of(field);
         FieldSource source = of(context, column);
-        return Column.ofParent(field) ? new OfParent(context.parents(), source) : source;
+        return field.origin() == Origin.OWN ? source : new OfOtherSpan(context.origins(field), source);
     }
 
     private static FieldSource of(TableContext context, Column column) {
@@ -45,7 +46,7 @@ abstract class FieldSource {
         TraceTable table = context.table;
         return switch (column) {
             case Column.Numbers numbers -> {
-                long[] values = table.numbers(numbers.field());
+                long[] values = context.numbers(numbers);
                 byte type = numbers.type();
                 yield (owner, out) -> out.setNumber(type, values[owner]);
             }
@@ -180,24 +181,24 @@ abstract class FieldSource {
         }
     }
 
-    private static final class OfParent extends FieldSource {
-        private final int[] parents;
+    private static final class OfOtherSpan extends FieldSource {
+        private final int[] origins;
         private final FieldSource source;
 
-        OfParent(int[] parents, FieldSource source) {
-            this.parents = parents;
+        OfOtherSpan(int[] origins, FieldSource source) {
+            this.origins = origins;
             this.source = source;
         }
 
         @Override
         void load(Cursor at, Cell out) {
             int span = at.span;
-            int parent = parents[span];
-            if (parent < 0) {
+            int origin = origins[span];
+            if (origin < 0) {
                 out.setNil();
                 return;
             }
-            at.span = parent;
+            at.span = origin;
             source.load(at, out);
             at.span = span;
         }

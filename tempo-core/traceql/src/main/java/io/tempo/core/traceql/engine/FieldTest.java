@@ -54,7 +54,7 @@ sealed interface FieldTest {
             case Column.Nothing nothing -> new OwnerTest.Constant(false);
             case Column.UnscopedKey unscoped -> throw new IllegalArgumentException(unscoped.key());
             case Column.Key key -> onAttribute(context, table.attribute(key.scope(), key.key()));
-            case Column.Numbers numbers -> onNumbers(table, numbers);
+            case Column.Numbers numbers -> onNumbers(context, numbers);
             case Column.Text text -> onText(table.strings(text.field()));
             case Column.Computed text -> onText(context.computed(text));
             case Column.Id id -> onId(context, id);
@@ -75,13 +75,13 @@ sealed interface FieldTest {
         };
     }
 
-    private OwnerTest onNumbers(TraceTable table, Column.Numbers numbers) {
+    private OwnerTest onNumbers(TableContext context, Column.Numbers numbers) {
         return switch (this) {
             case Comparison c -> {
                 NumberTest test = numberTest(numbers.type(), c.operator, c.literal);
                 yield test == null
                         ? new OwnerTest.Constant(false)
-                        : new OwnerTest.Numbers(table.numbers(numbers.field()), test);
+                        : new OwnerTest.Numbers(context.numbers(numbers), test);
             }
             case Presence presence -> new OwnerTest.Constant(presence.present);
             case Bool bool -> new OwnerTest.Constant(false);

@@ -69,7 +69,7 @@ final class MatchedElements implements MatchedParts {
     private static boolean mayBe(FieldExpression operand, Attribute attribute) {
         return operand instanceof Attribute named
                 && named.name().equals(attribute.name())
-                && named.parent() == attribute.parent()
+                && named.origin() == attribute.origin()
                 && (named.scope() == attribute.scope()
                         || includes(named.scope(), attribute.scope())
                         || includes(attribute.scope(), named.scope()));

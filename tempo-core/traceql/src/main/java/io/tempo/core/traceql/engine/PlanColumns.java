@@ -15,6 +15,7 @@ import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 import io.tempo.core.traceql.Stage;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** The columns that a query is expected to read. One that is missing here only costs a wait. */
@@ -81,8 +82,17 @@ public final class PlanColumns {
     }
 
     private static List<TableColumn> of(Field field, boolean mayBeText) {
-        List<TableColumn> columns = new ArrayList<>(Column.ofParent(field) ? TREE : List.of());
+        List<TableColumn> columns = new ArrayList<>(
+                switch (field.origin()) {
+                    case OWN -> List.of();
+                    case PARENT -> TREE;
+                    case TRACE -> TraceAttributes.COLUMNS;
+                });
         switch (Column.of(field)) {
+            case Column.Numbers numbers when numbers.withoutChildren() -> {
+                columns.addAll(TREE);
+                Collections.addAll(columns, NumberField.SPAN_START, NumberField.SPAN_DURATION);
+            }
             case Column.Numbers numbers -> columns.add(numbers.field());
             case Column.Text text -> columns.add(text.field());
             case Column.Computed.CALL_TARGET, Column.Computed.CALL_OUTCOME -> {

@@ -4,9 +4,11 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.Origin;
 
 import java.util.Optional;
 
@@ -53,8 +55,8 @@ public abstract class SpanKeys {
     }
 
     private static SpanKeys ofValues(TableContext context, Field field) {
-        if (Column.ofParent(field)) {
-            return new OfSource(FieldSource.of(context, field));
+        if (field instanceof Attribute attribute && attribute.origin() != Origin.OWN) {
+            return new OfOtherSpans(context.origins(field), ofValues(context, attribute.own()));
         }
         Column column = Column.of(field);
         if (column instanceof Column.UnscopedKey unscoped) {
@@ -67,7 +69,7 @@ public abstract class SpanKeys {
                     switch (column) {
                         case Column.Numbers numbers ->
                                 new OfNumbers(
-                                        context.table.numbers(numbers.field()),
+                                        context.numbers(numbers),
                                         owners(context, numbers),
                                         numbers.type());
                         case Column.Text text ->
@@ -287,6 +289,42 @@ public abstract class SpanKeys {
         @Override
         public Value value(int key) {
             return (key & 1) == 1 ? first.value((key + 1) / 2) : second.value(key / 2);
+        }
+    }
+
+    /** The keys of each span's parent, or of the span that has its trace's value. */
+    private static final class OfOtherSpans extends SpanKeys {
+        private final int[] origins;
+        private final SpanKeys own;
+        private int[] others = new int[0];
+
+        OfOtherSpans(int[] origins, SpanKeys own) {
+            this.origins = origins;
+            this.own = own;
+        }
+
+        @Override
+        public void load(int[] spans, int count, int[] keys) {
+            if (others.length < count) {
+                others = new int[spans.length];
+            }
+            for (int i = 0; i < count; i++) {
+                others[i] = Math.max(0, origins[spans[i]]);
+            }
+            own.load(others, count, keys);
+            for (int i = 0; i < count; i++) {
+                keys[i] = origins[spans[i]] < 0 ? NIL : keys[i];
+            }
+        }
+
+        @Override
+        public int bound() {
+            return own.bound();
+        }
+
+        @Override
+        public Value value(int key) {
+            return own.value(key);
         }
     }
 

@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.Origin;
 
 import java.util.Arrays;
 
@@ -44,7 +45,7 @@ public abstract class SpanNumbers {
 
     static SpanNumbers of(TableContext context, Field field) {
         Column column = Column.of(field);
-        if (!Column.ofParent(field)) {
+        if (field.origin() == Origin.OWN) {
             if (column instanceof Column.UnscopedKey unscoped) {
                 Column.Key own = new Column.Key(AttributeScope.SPAN, unscoped.key());
                 Column.Key resource = new Column.Key(AttributeScope.RESOURCE, unscoped.key());
@@ -57,7 +58,7 @@ public abstract class SpanNumbers {
             if (isSingle(column.level()) && column instanceof Column.Numbers numbers) {
                 return Type.isNumeric(numbers.type())
                         ? new OfNumbers(
-                                context.table.numbers(numbers.field()),
+                                context.numbers(numbers),
                                 SpanKeys.owners(context, numbers),
                                 divisor(column))
                         : new Nothing();
@@ -217,7 +218,7 @@ public abstract class SpanNumbers {
         }
     }
 
-    /** Fields of parents, events and links, value by value. */
+    /** Fields of other spans, events and links, value by value. */
     private static final class OfSource extends SpanNumbers {
         private final FieldSource source;
         private final Cursor at = new Cursor();

@@ -12,7 +12,10 @@ import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.Attribute;
+import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.LogRecordConditions;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
@@ -33,6 +36,8 @@ final class TableContext {
     private final Map<SearchWords, WordMatches> wordMatches = new HashMap<>();
     private int[] spanTrace;
     private int[] parents;
+    private long[] selfTimes;
+    private final Map<Field, int[]> traceOrigins = new HashMap<>();
     private final Map<Column.Computed, StringColumn> computed =
             new EnumMap<>(Column.Computed.class);
     private Calls calls;
@@ -96,6 +101,32 @@ final class TableContext {
             parents = ParentResolver.parentsOf(table);
         }
         return parents;
+    }
+
+    /** For each span, the span from which a {@code parent.} or {@code trace.} attribute is read, or -1. */
+    int[] origins(Field field) {
+        return field instanceof Attribute attribute && attribute.origin() == Origin.TRACE
+                ? traceOrigins.computeIfAbsent(field, _ -> TraceAttributes.origins(this, attribute))
+                : parents();
+    }
+
+    long[] numbers(Column.Numbers column) {
+        if (!column.withoutChildren()) {
+            return table.numbers(column.field());
+        }
+        if (selfTimes == null) {
+            selfTimes = UncoveredTime.of(this);
+        }
+        return selfTimes;
+    }
+
+    /** All spans but the log records, in a new set. */
+    Bits withoutRecords() {
+        Bits spans = Bits.all(spanCount());
+        if (table.mayHaveLogRecords()) {
+            spans.andNot(records());
+        }
+        return spans;
     }
 
     /** A column that is derived from whole traces. */

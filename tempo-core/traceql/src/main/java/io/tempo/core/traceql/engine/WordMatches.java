@@ -208,7 +208,7 @@ final class WordMatches {
                 isBest |= hits.add(owners[row], inValue(types[row], values[row], entries), shown);
             }
             if (isBest) {
-                fields.add(new Attribute(scope, false, key, Position.NONE));
+                fields.add(new Attribute(scope, key, Position.NONE));
             }
         }
     }

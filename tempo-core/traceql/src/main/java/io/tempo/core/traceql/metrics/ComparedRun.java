@@ -116,7 +116,7 @@ final class ComparedRun {
 
     /** The columns that tell the selection from the baseline. */
     static List<TableColumn> selectionColumns(MetricsFunction.Compare function) {
-        return selection(function).fields().stream()
+        return selection(function).fieldsRead().stream()
                 .flatMap(field -> PlanColumns.of(field).stream())
                 .toList();
     }
@@ -164,7 +164,7 @@ final class ComparedRun {
                     boolean isWanted = wanted.test(new TableColumn.Attribute(stored, key, true));
                     AttributeEntries entries = isWanted ? table.attributeEntries(stored, key) : null;
                     if (entries != null) {
-                        count(new Attribute(scope, false, key, Position.NONE).text(), entries, places.get());
+                        count(new Attribute(scope, key, Position.NONE).text(), entries, places.get());
                     }
                     return true;
                 });
@@ -194,9 +194,7 @@ final class ComparedRun {
     private static boolean isComparable(Field field) {
         return switch (field) {
             case Attribute attribute ->
-                    !attribute.parent()
-                            && (attribute.scope() == Scope.EVENT
-                                    || attribute.scope() == Scope.LINK);
+                    attribute.scope() == Scope.EVENT || attribute.scope() == Scope.LINK;
             case IntrinsicField intrinsic ->
                     intrinsic.intrinsic().type() != StaticType.DURATION
                             && (intrinsic.intrinsic() == Intrinsic.SPAN_ID

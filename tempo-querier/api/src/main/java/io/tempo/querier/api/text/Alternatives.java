@@ -8,6 +8,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
@@ -183,7 +184,7 @@ public final class Alternatives {
                     case Exists exists -> exists.operand();
                     default -> condition;
                 };
-        if (!(left instanceof Attribute attribute) || attribute.parent() || known.has(attribute)) {
+        if (!(left instanceof Attribute attribute) || attribute.origin() != Origin.OWN || known.has(attribute)) {
             return;
         }
         String field = attribute.text();

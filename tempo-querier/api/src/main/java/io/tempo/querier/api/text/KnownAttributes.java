@@ -77,7 +77,7 @@ public final class KnownAttributes {
     }
 
     static String field(Scope scope, String key) {
-        return new Attribute(scope, false, key, Position.NONE).text();
+        return new Attribute(scope, key, Position.NONE).text();
     }
 
     /**

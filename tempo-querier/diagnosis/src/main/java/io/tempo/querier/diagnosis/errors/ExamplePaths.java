@@ -111,7 +111,7 @@ public final class ExamplePaths {
             String key = attribute.getKey();
             if (!key.isEmpty()) {
                 String text =
-                        new FieldExpression.Attribute(scope, false, key, Position.NONE).text();
+                        new FieldExpression.Attribute(scope, key, Position.NONE).text();
                 FieldRole.of(key)
                         .ifPresent(role -> fields.putIfAbsent(key, new Field(key, text, role)));
             }
