@@ -28,10 +28,15 @@ abstract class ApiCommand extends ClientCommand {
             show(body, terminal, out);
         }
         out.flush();
-        Caveats caveats = answer.caveats(body);
+        Caveats caveats = caveats(answer, body);
         notices.report(caveats);
         more(body, caveats).ifPresent(notices::note);
         conclude(body, json, api);
+    }
+
+    /** What the result lacks. */
+    Caveats caveats(TempoApi.Answer answer, JsonNode body) {
+        return answer.caveats(body);
     }
 
     /** How to get more, if the answer has reached the request's limit. */

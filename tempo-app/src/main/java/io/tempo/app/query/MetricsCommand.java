@@ -3,11 +3,13 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeExpression;
 import io.tempo.app.terminal.TimeOptions;
+import io.tempo.core.search.Caveats;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -71,6 +73,16 @@ final class MetricsCommand extends ApiCommand {
                 .with("q", query)
                 .with(times.range())
                 .with("step", step);
+    }
+
+    /** The message of a complete response is only a warning, and leaves the exit code as it is. */
+    @Override
+    Caveats caveats(TempoApi.Answer answer, JsonNode body) {
+        if (!body.has("message") || body.path("status").asText().equals("PARTIAL")) {
+            return answer.caveats(body);
+        }
+        notices.note("warning: " + Cells.clean(body.path("message").asText()));
+        return answer.announced();
     }
 
     @Override

@@ -96,6 +96,18 @@ class QueryProcessTest {
     }
 
     @Test
+    void aSumThatDropsSeriesWarnsAndSucceeds() {
+        Outcome outcome =
+                Outcome.of(
+                        "query", "metrics", "({ } | rate() by (kind)) + ({ kind = server } | rate() by (kind))",
+                        "--url", tempo.http("").toString(),
+                        "--start", "" + Golden.WINDOW_START_SECONDS,
+                        "--end", "" + Golden.WINDOW_END_SECONDS);
+        assertThat(outcome.code()).isZero();
+        assertThat(outcome.err()).contains("warning: '+' dropped");
+    }
+
+    @Test
     void metricsAsChartsAndAsTable() {
         List<String> rate = lines("metrics", "{ } | rate()", "--step", "1m", "--rows", "3");
         assertThat(rate.getFirst()).isEqualTo("rate");

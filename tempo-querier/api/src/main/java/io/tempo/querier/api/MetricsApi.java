@@ -24,7 +24,6 @@ import io.tempo.querier.job.SeriesTask;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** {@code /api/metrics/query_range} and {@code /api/metrics/query}, and their streams. */
 final class MetricsApi {
@@ -108,9 +107,7 @@ final class MetricsApi {
         for (Series series : answer.series()) {
             response.addSeries(series.toInstantSeries());
         }
-        warning(answer)
-                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
-        return response.build();
+        return response.setStatus(status(answer)).setMessage(messageText(answer)).build();
     }
 
     private static QueryInstantResponse withoutSeries(MetricsAnswer answer) {
@@ -181,19 +178,22 @@ final class MetricsApi {
                 }
             }
         }
-        warning(answer)
-                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
-        return response.build();
+        return response.setStatus(status(answer)).setMessage(messageText(answer)).build();
+    }
+
+    private static PartialStatus status(MetricsAnswer answer) {
+        return answer.caveats().plus(answer.work().caveats()).equals(Caveats.NONE) ? PartialStatus.COMPLETE : PartialStatus.PARTIAL;
     }
 
     /** Grafana shows the message, but not the headers. */
-    private static Optional<String> warning(MetricsAnswer answer) {
+    private static String messageText(MetricsAnswer answer) {
         Caveats caveats = answer.caveats().plus(answer.work().caveats());
-        List<String> all = new ArrayList<>(caveats.limited());
+        List<String> all = new ArrayList<>(answer.notes());
+        all.addAll(caveats.limited());
         all.addAll(caveats.estimated());
         if (caveats.isPartial()) {
             all.add(ApiException.dataIsMissing(caveats));
         }
-        return all.isEmpty() ? Optional.empty() : Optional.of(String.join(". ", all));
+        return String.join(". ", all);
     }
 }

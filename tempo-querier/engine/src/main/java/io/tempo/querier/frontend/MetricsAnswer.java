@@ -12,6 +12,7 @@ import java.util.List;
  *
  * @param fromInterval values of earlier intervals are not complete yet, and not to be shown
  * @param caveats what the series lack, apart from the data that {@code work} has not read
+ * @param notes messages for the user that leave the result complete
  * @param work what was done for it
  */
 public record MetricsAnswer(
@@ -19,4 +20,5 @@ public record MetricsAnswer(
         List<Series> series,
         int fromInterval,
         Caveats caveats,
+        List<String> notes,
         QueryWork work) {}

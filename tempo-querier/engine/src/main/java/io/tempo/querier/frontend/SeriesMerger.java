@@ -128,7 +128,10 @@ final class SeriesMerger implements Merger {
             jobs = withJoins.get();
         }
         session.run(
-                task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
+                task,
+                jobs,
+                this,
+                run -> partial.changed(() -> finish(complete.applyAsInt(run), false)));
         if (sample.isPresent()) {
             session.duplicatesWarning(times).ifPresent(warningsOfSample::add);
         } else if (!task.needsWholeTraces()
@@ -148,13 +151,13 @@ final class SeriesMerger implements Merger {
         }
         // Only the results tell whether compare() has sampled.
         session.planning().report(all.hasSampledSides() ? plan.withSampledSpans() : plan);
-        return finish(0);
+        return finish(0, true);
     }
 
     /** The series of the traces that some jobs have. */
     MetricsAnswer answer(List<PlannedJob> jobs) throws InterruptedException {
         session.run(task, jobs, this, _ -> {});
-        return finish(0);
+        return finish(0, true);
     }
 
     /** Adds the series from rollups, and returns a test for the blocks that these cover. */
@@ -211,7 +214,7 @@ final class SeriesMerger implements Merger {
                 return Optional.of(jobs);
             }
             int none = firstIntervalAfter(Long.MAX_VALUE);
-            session.run(task, jobs, this, _ -> partial.changed(() -> finish(none)));
+            session.run(task, jobs, this, _ -> partial.changed(() -> finish(none, false)));
             scans = ready.get(false);
             split.release(scans);
         }
@@ -236,8 +239,10 @@ final class SeriesMerger implements Merger {
         return RampUp.ofStored(FIRST_JOBS, () -> 0);
     }
 
-    private MetricsAnswer finish(int fromInterval) {
-        List<Series> series = task.plan().finish(all);
+    private MetricsAnswer finish(int fromInterval, boolean isFinal) {
+        List<String> notes = new ArrayList<>();
+        // While jobs are running, a series may still get its partner.
+        List<Series> series = task.plan().finish(all, isFinal ? notes::add : _ -> {});
         boolean truncated = maxSeries > 0 && series.size() >= maxSeries;
         List<Series> shown = truncated ? List.copyOf(series.subList(0, maxSeries)) : series;
         long samples = shown.stream().mapToLong(Series::sampleCount).sum();
@@ -247,6 +252,7 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 caveats(truncated),
+                notes,
                 session.work());
     }
 

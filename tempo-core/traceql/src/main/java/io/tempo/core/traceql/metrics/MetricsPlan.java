@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /** A checked metrics query, ready to run over any number of tables. Immutable; thread-safe. */
@@ -336,12 +337,17 @@ public final class MetricsPlan {
      * @return series with at least one value; by number of labels, then by labels
      */
     public List<Series> finish(PartialSeries merged) {
+        return finish(merged, _ -> {});
+    }
+
+    /** Likewise; {@code notes} gets a message for each {@code +} and {@code -} that drops series. */
+    public List<Series> finish(PartialSeries merged, Consumer<String> notes) {
         List<PointSeries> points =
                 switch (body) {
                     case Pipeline pipeline -> throw new IllegalStateException(pipeline.text());
-                    case MetricsQuery query -> finish(query, merged);
+                    case MetricsQuery query -> finish(query, merged, notes);
                     case MetricsMath math ->
-                            PostStages.apply(finish(math.expression(), merged), math.postStages());
+                            PostStages.apply(finish(math.expression(), merged, notes), math.postStages());
                 };
         List<Series> series = new ArrayList<>(points.size());
         for (PointSeries one : points) {
@@ -353,7 +359,7 @@ public final class MetricsPlan {
         return series;
     }
 
-    private List<PointSeries> finish(MetricsExpression expression, PartialSeries merged) {
+    private List<PointSeries> finish(MetricsExpression expression, PartialSeries merged, Consumer<String> notes) {
         return switch (expression) {
             case MetricsQuery query ->
                     PostStages.apply(
@@ -362,18 +368,18 @@ public final class MetricsPlan {
             case MetricsOperation operation -> {
                 if (operation.left() instanceof MetricsConstant constant) {
                     yield SeriesMath.scalar(
-                            finish(operation.right(), merged),
+                            finish(operation.right(), merged, notes),
                             operation.operator(),
                             constant.value().number(),
                             true);
                 }
-                List<PointSeries> left = finish(operation.left(), merged);
+                List<PointSeries> left = finish(operation.left(), merged, notes);
                 if (operation.right() instanceof MetricsConstant constant) {
                     yield SeriesMath.scalar(
                             left, operation.operator(), constant.value().number(), false);
                 }
                 yield SeriesMath.join(
-                        operation.operator(), left, finish(operation.right(), merged));
+                        operation.operator(), left, finish(operation.right(), merged, notes), notes);
             }
             case MetricsConstant constant -> throw new IllegalStateException(constant.text());
         };

@@ -1,13 +1,19 @@
 package io.tempo.core.traceql.metrics;
 
+import com.google.common.collect.Sets;
+
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.StaticOperations;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Arithmetic on series (specification 7.8). */
 final class SeriesMath {
@@ -55,9 +61,12 @@ final class SeriesMath {
     /**
      * Joins series with the same labels. A series without labels stands in for every series that
      * the other side lacks.
+     *
+     * @param notes is told if a sum or difference leaves out series, where users may expect a missing side to count as 0
      */
     static List<PointSeries> join(
-            Operator operator, List<PointSeries> left, List<PointSeries> right) {
+            Operator operator, List<PointSeries> left, List<PointSeries> right, Consumer<String> notes) {
+        Set<PointSeries> paired = Sets.newIdentityHashSet();
         Map<List<KeyValue>, PointSeries> lefts = byLabels(left);
         Map<List<KeyValue>, PointSeries> rights = byLabels(right);
         PointSeries anyLeft = lefts.get(List.<KeyValue>of());
@@ -77,7 +86,16 @@ final class SeriesMath {
                     exemplars.addAll(r.exemplars());
                 }
                 results.add(combine(operator, l, r, exemplars));
+                if (!results.getLast().isEmpty()) {
+                    Collections.addAll(paired, l, r);
+                }
             }
+        }
+        long dropped = Stream.concat(left.stream(), right.stream()).filter(one -> !one.isEmpty() && !paired.contains(one)).count();
+        if (dropped > 0 && (operator == Operator.ADD || operator == Operator.SUBTRACT)) {
+            notes.accept(
+                    "'%s' dropped %d series without a partner on the other side: a missing value does not count as 0"
+                            .formatted(operator.symbol(), dropped));
         }
         return results;
     }

@@ -98,22 +98,22 @@ class PostStagesTest {
     void aSeriesWithoutLabelsStandsInForAllThatAreMissing() {
         List<PointSeries> groups = List.of(series("a", 1, 2), series("b", 4, NONE));
         List<PointSeries> one = List.of(series("", 2, 0));
-        assertThat(shown(SeriesMath.join(Operator.DIVIDE, groups, one)))
+        assertThat(shown(SeriesMath.join(Operator.DIVIDE, groups, one, _ -> {})))
                 .containsExactly("a [0.5, NaN]", "b [2.0, NaN]");
-        assertThat(shown(SeriesMath.join(Operator.SUBTRACT, one, groups)))
+        assertThat(shown(SeriesMath.join(Operator.SUBTRACT, one, groups, _ -> {})))
                 .containsExactly("a [1.0, -2.0]", "b [-2.0, NaN]");
-        assertThat(SeriesMath.join(Operator.DIVIDE, groups, one))
+        assertThat(SeriesMath.join(Operator.DIVIDE, groups, one, _ -> {}))
                 .allSatisfy(s -> assertThat(s.exemplars()).hasSize(1));
-        assertThat(shown(SeriesMath.join(Operator.ADD, one, one)))
+        assertThat(shown(SeriesMath.join(Operator.ADD, one, one, _ -> {})))
                 .containsExactly("(rate + rate) [4.0, 0.0]");
-        assertThat(SeriesMath.join(Operator.ADD, one, one).getFirst().exemplars()).hasSize(2);
+        assertThat(SeriesMath.join(Operator.ADD, one, one, _ -> {}).getFirst().exemplars()).hasSize(2);
     }
 
     @Test
     void seriesThatOnlyOneSideHasAreLeftOut() {
         List<PointSeries> left = List.of(series("a", 1, 2), series("b", 3, 4));
         List<PointSeries> right = List.of(series("b", 10, NONE), series("c", 5, 6));
-        assertThat(shown(SeriesMath.join(Operator.MULTIPLY, left, right)))
+        assertThat(shown(SeriesMath.join(Operator.MULTIPLY, left, right, _ -> {})))
                 .containsExactly("b [30.0, NaN]");
     }
 
