@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** Server settings that the page needs, as JSON: links to other tools, query limits, disk space. */
+/** Server settings that the page needs, as JSON: links, shared queries, limits, disk space. */
 public final class Settings {
 
     private final Config config;
@@ -74,6 +74,15 @@ public final class Settings {
         }
         for (var link : ui().links()) {
             json.withArray("links").addObject().put("title", link.title()).put("url", link.url());
+        }
+        for (var shared : ui().queries()) {
+            json.withArray("queries")
+                    .addObject()
+                    .put("name", shared.name())
+                    .put("query", shared.query().strip());
+        }
+        if (own.extrapolates()) {
+            json.put("extrapolates", true);
         }
         json.putObject("limits")
                 .put("searchSeconds", first(own.maxSearchDuration(), common.search().maxDuration()))

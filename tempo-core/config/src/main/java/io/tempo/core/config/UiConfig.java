@@ -9,9 +9,11 @@ import java.util.List;
  * @param externalUrl what precedes {@code /ui/} in the address that users open; "" if not set
  * @param frameAncestors origins of pages that may show it in a frame, besides its own
  * @param links from a span to other tools, such as its logs
+ * @param queries that all users find beside their saved ones
  */
 public record UiConfig(
         boolean enabled,
         String externalUrl,
         List<String> frameAncestors,
-        List<UiLinkConfig> links) {}
+        List<UiLinkConfig> links,
+        List<UiQueryConfig> queries) {}

@@ -9,6 +9,8 @@ import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -203,6 +205,19 @@ final class Checks {
                                 + " https://logs.example.com/?trace={trace:id}, found '"
                                 + url
                                 + "'");
+            }
+        }
+        List<Section> queries = sections("ui.queries");
+        Set<String> names = new HashSet<>();
+        for (int i = 0; i < queries.size(); i++) {
+            String name = queries.get(i).text("name");
+            if (name.isBlank() || !names.add(name)) {
+                error("ui.queries[" + i + "].name", "expected a name that no other query has, found '" + name + "'");
+            }
+            try {
+                TraceQl.parseAndValidate(queries.get(i).text("query"));
+            } catch (TraceQlException e) {
+                error("ui.queries[" + i + "].query", e.getMessage());
             }
         }
     }

@@ -56,6 +56,11 @@ class ChecksTest {
                 "ui: {links: [{title: Logs, url: 'javascript:alert(1)'}]} | ui.links[0].url:"
                         + " expected an address",
                 "ui: {links: [{title: Logs, url: 'https://{host}/'}]} | ui.links[0].url: expected",
+                "ui: {queries: [{name: Slow, query: '{ duration > }'}]} | ui.queries[0].query: parse error at line 1, col 14",
+                "ui: {queries: [{name: Slow, query: '{ duration > true }'}]} | ui.queries[0].query: invalid query",
+                "ui: {queries: [{name: All, query: '{}'}, {name: All, query: '{}'}]} | ui.queries[1].name: expected a name that no other",
+                "overrides: {defaults: {compaction: {trace_retention: [{query: '{ trace.user = 1 }', retention: 1d}]}}}"
+                        + " | write .user, which matches any span",
                 "query_frontend: {url_deny_list: ['(']} | query_frontend.url_deny_list: expected a"
                         + " regular expression",
                 "query_frontend: {url_deny_list: ['((a{1000}){1000}){1000}']} |"
