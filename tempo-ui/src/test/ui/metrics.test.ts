@@ -9,6 +9,8 @@ test('a query tells the unit of its series', () => {
     '{ } | quantile_over_time(duration, .5)': 'seconds',
     '{ } | max_over_time(trace:duration)': 'nanoseconds',
     '{ } | avg_over_time(span.bytes)': 'count',
+    '{ } | avg_over_time(trace.duration_ms)': 'count',
+    '{ } | sum_over_time(span:selfTime)': 'seconds',
     '({ name = "a" } && { }) !> { } | rate()': 'per second',
     '({ } | rate()) * 60': 'count',
     '({ } | rate()) / ({ } | rate())': 'count',

@@ -1,7 +1,7 @@
 import { wordsOf } from '../query/tokens';
 import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
-import type { Progress } from '../state/work';
+import { reportNote, type Progress } from '../state/work';
 import { askJson } from './client';
 import { cannotStream, stream } from './stream';
 import { literalOf, textOf, type Attribute } from './values';
@@ -26,7 +26,9 @@ export interface Series {
 
 export interface MetricsAnswer {
   series?: Series[];
-  /** The reason if the response is incomplete. */
+  /** Absent if the response is complete. */
+  status?: 'PARTIAL';
+  /** Why the response is incomplete, or a note on a complete one. */
   message?: string;
   metrics?: Progress;
 }
@@ -84,7 +86,7 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
     { ...parameters, exact: parameters.step && 'true' },
     signal,
   );
-  reportMessage(parameters.q, signal, answer.message);
+  reportMessage(parameters.q, signal, answer);
   return answer;
 }
 
@@ -93,7 +95,14 @@ export function isFromSample({ message = '' }: MetricsAnswer): boolean {
   return SAMPLED_SCANS.test(message);
 }
 
-function reportMessage(query: string, signal: AbortSignal | undefined, message = ''): void {
+function reportMessage(query: string, signal: AbortSignal | undefined, { status, message }: MetricsAnswer): void {
+  if (!message) {
+    return;
+  }
+  if (status !== 'PARTIAL') {
+    reportNote(signal, message);
+    return;
+  }
   const wantsSample = [SMALL_SCAN, SMALLEST_SCAN].some((hint) => new RegExp(`${hint}\\b`).test(query));
   const unexpected = wantsSample ? message.replace(SAMPLED_SCANS, '') : message;
   reportPartial(signal, unexpected);
@@ -107,7 +116,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
   const method = step ? 'MetricsQueryRange' : 'MetricsQueryInstant';
   const series = new Map<string, Series>();
   let progress = '';
-  let reason: string | undefined;
+  let last: MetricsAnswer = {};
   try {
     for await (const message of stream<MetricsAnswer>(method, request, signal)) {
       // The whole answer comes last, in one or more messages with the same progress.
@@ -117,8 +126,8 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
       }
       message.series?.forEach((one) => series.set(JSON.stringify(one.labels), one));
       if (message.message) {
-        reason = message.message;
-        reportMessage(query, signal, reason);
+        last = message;
+        reportMessage(query, signal, message);
       }
     }
   } catch (failure) {
@@ -127,7 +136,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
     }
     throw failure;
   }
-  return { series: [...series.values()], message: reason };
+  return { series: [...series.values()], status: last.status, message: last.message };
 }
 
 /** Series over exactly a range, in steps of a round length. The first and the last step may be shorter. */
@@ -169,9 +178,14 @@ export function stepOf({ start, end }: Range): number {
   return ROUND.find((seconds) => seconds * MOST_STEPS >= end - start) ?? long;
 }
 
-/** One value for each series, for the whole of a range. It counts stored spans, unless the query has a hint for weights. */
+/** One value for each series, for the whole of a range. */
+export function instantOf(query: string, range: Range, signal?: AbortSignal): Promise<MetricsAnswer> {
+  return askMetrics({ q: query, ...range }, signal);
+}
+
+/** The series of {@link instantOf}. It counts stored spans, unless the query has a hint for weights. */
 export async function valuesOf(query: string, range: Range, signal?: AbortSignal): Promise<Series[]> {
-  return (await askMetrics({ q: withHint(query, 'extrapolate=false'), ...range }, signal)).series ?? [];
+  return (await instantOf(withHint(query, 'extrapolate=false'), range, signal)).series ?? [];
 }
 
 /** The number of spans that a query selects in a range. */
@@ -201,9 +215,9 @@ export function unitOf(query: string): Unit {
   if (!measure) {
     return 'per second';
   }
-  return measure === 'duration' || measure === 'span:duration'
+  return ['duration', 'span:duration', 'span:selfTime'].includes(measure)
     ? 'seconds'
-    : /duration|timeSinceStart/i.test(measure)
+    : ['trace:duration', 'traceDuration', 'event:timeSinceStart'].includes(measure)
       ? 'nanoseconds'
       : 'count';
 }

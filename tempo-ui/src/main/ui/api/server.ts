@@ -3,6 +3,7 @@ import { useAnswer, type Answer } from '../state/answer';
 import { shared } from '../state/cache';
 import { useTicks } from '../state/clock';
 import { rangeOf, type Range } from '../state/range';
+import type { SavedQuery } from '../state/saved';
 import type { View } from '../state/url';
 import { ask } from './client';
 import { settled } from './settled';
@@ -11,6 +12,10 @@ import { settled } from './settled';
 export interface ServerSettings {
   /** Span fields in braces, such as `{trace:id}`, are substituted into the URL. */
   links: { title: string; url: string }[];
+  /** The queries that all users share. */
+  queries: SavedQuery[];
+  /** Whether metrics queries count spans with their weights from sampling, unless a hint says otherwise. */
+  extrapolates?: boolean;
   /** The longest ranges that queries may cover; 0 for no limit. */
   limits: { searchSeconds: number; metricsSeconds: number };
   /** Absent if the server is one process. */
@@ -27,7 +32,7 @@ export interface ServerSettings {
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }
 
-const NONE: ServerSettings = { links: [], limits: { searchSeconds: 0, metricsSeconds: 0 } };
+const NONE: ServerSettings = { links: [], queries: [], limits: { searchSeconds: 0, metricsSeconds: 0 } };
 
 /** The settings for the current tenant, requested once. The requests of the page itself report a failure. */
 export function serverSettings(): Promise<ServerSettings> {
@@ -38,6 +43,11 @@ export function serverSettings(): Promise<ServerSettings> {
 /** The links to other tools; none until the server has answered. */
 export function useLinks(): ServerSettings['links'] {
   return (useAnswer(serverSettings, [], { inBackground: true }).value ?? NONE).links;
+}
+
+/** The shared queries; none until the server has answered. */
+export function useSharedQueries(): SavedQuery[] {
+  return (useAnswer(serverSettings, [], { inBackground: true }).value ?? NONE).queries;
 }
 
 /** The part of a time range that metrics queries can cover. */

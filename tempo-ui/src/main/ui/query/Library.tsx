@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 
+import { useSharedQueries } from '../api/server';
 import { visible } from '../api/values';
 import { saveFile } from '../parts/file';
 import { count } from '../parts/format';
@@ -9,7 +10,7 @@ import { useRealTenant } from '../state/signIn';
 
 const RECENT = 8;
 
-/** Saved and recent queries. They are stored in the browser, and can be exported as a file. */
+/** The user's saved and recent queries, which are stored in the browser, and the shared ones of the configuration. */
 export function Library({ query, onRun }: { query: string; onRun(query: string): void }) {
   const menu = useRef<HTMLDetailsElement>(null);
   const [message, setMessage] = useState<{ text: string; failed?: boolean }>({ text: '' });
@@ -18,9 +19,11 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
   const failed = (reason: unknown) => setMessage({ text: (reason as Error).message, failed: true });
   useRealTenant(); // which has its own lists
   const saved = savedQueries();
-  const known = saved.find((one) => one.query === query);
+  const shared = useSharedQueries();
+  const named = [...saved, ...shared];
+  const known = named.find((one) => one.query === query);
   const recent = recentQueries()
-    .filter((one) => !saved.some((other) => other.query === one))
+    .filter((one) => !named.some((other) => other.query === one))
     .slice(0, RECENT);
   const close = () => (menu.current!.open = false);
   const run = (chosen: string) => () => {
@@ -119,6 +122,21 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
             ))}
           </ul>
         )}
+        {shared.length > 0 && (
+          <>
+            <h2>Shared</h2>
+            <ul aria-label="Shared">
+              {shared.map((one) => (
+                <li>
+                  <button type="button" onClick={run(one.query)}>
+                    <b>{visible(one.name)}</b>
+                    <code>{visible(one.query)}</code>
+                  </button>
+                </li>
+              ))}
+            </ul>
+          </>
+        )}
         {recent.length > 0 && (
           <>
             <h2>Recent</h2>
@@ -135,7 +153,7 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
         )}
         {message.text && <p role={message.failed ? 'alert' : 'status'}>{visible(message.text)}</p>}
         <footer>
-          <span>Queries stay in this browser.</span>
+          <span>Your queries stay in this browser.</span>
           {saved.length > 0 && (
             <button
               type="button"

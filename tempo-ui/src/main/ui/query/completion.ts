@@ -1,4 +1,4 @@
-import { NO_VALUES, type FieldValues } from '../api/fields';
+import { NO_VALUES, onOtherSpan, type FieldValues } from '../api/fields';
 import { fieldNames, fieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';
@@ -63,6 +63,12 @@ const KNOWN: Partial<Record<Wanted, Suggestion[]>> = {
 
 const DURATIONS = ['100ms', '500ms', '1s', '5s', '10s'];
 const USUAL = ['resource.service.name', 'name', 'status', 'duration', 'kind'];
+/** The server lists only the fields that Tempo has. */
+const EXTENSIONS: Suggestion[] = [
+  { text: 'span:selfTime', about: 'time that no child covers' },
+  { text: 'trace.', about: 'an attribute of the whole trace' },
+  { text: 'parent.', about: 'an attribute of the parent span' },
+];
 
 /** @param asked whether the user requested completion explicitly, rather than by typing */
 export async function complete(text: string, cursor: number, asked: boolean, range: Range): Promise<Completion> {
@@ -101,7 +107,7 @@ export async function complete(text: string, cursor: number, asked: boolean, ran
     options: fitting
       .sort((a, b) => rank(a) - rank(b))
       .slice(0, MOST)
-      .map((option) => (/[({ ]$/.test(option.text) ? option : { ...option, text: option.text + space })),
+      .map((option) => (/[({ .]$/.test(option.text) ? option : { ...option, text: option.text + space })),
   };
 }
 
@@ -147,16 +153,24 @@ function suggested({ values, isPartial }: FieldValues): Suggestion[] {
 }
 
 async function fromServer({ wanted, field, others }: Place, typed: string, range: Range): Promise<Suggestion[]> {
+  const [, origin, scope] = /^(trace\.|parent\.)(span\.|resource\.)?/.exec(typed) ?? [];
+  if (wanted === 'field' && origin) {
+    // The other conditions are about another span than the one with the attribute.
+    const attributes = (await fieldNames('', range)).filter((name) => /^(span|resource)\./.test(name));
+    const either = scope ? [] : attributes.map((name) => name.slice(name.indexOf('.')));
+    const names = [...either, ...attributes].map((name) => onOtherSpan(origin, name));
+    return [...new Set(names)].map((text) => ({ text }));
+  }
   if (wanted === 'field') {
     const names = await fieldNames(others, range);
     const usualFirst = [
       ...USUAL.filter((name) => names.includes(name)),
       ...names.filter((name) => !USUAL.includes(name)),
     ];
-    return usualFirst.map((text) => ({ text }));
+    return [...usualFirst.map((text) => ({ text })), ...EXTENSIONS];
   }
   if (wanted === 'value') {
-    return /duration$/i.test(field)
+    return /duration$|^span:selfTime$/i.test(field)
       ? DURATIONS.map((text) => ({ text }))
       : suggested(await fieldValues(field, others, range, typed));
   }

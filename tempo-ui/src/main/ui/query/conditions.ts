@@ -152,17 +152,22 @@ export function wantsTraces(query: string): boolean {
   const ofRoots = asksForRoots(query) || conditions?.some(({ value }) => value === TOP.value);
   const isOfTrace = ({ field, value }: Condition) =>
     value === TOP.value ||
-    /^(trace:|traceDuration$|root)/.test(field) ||
+    /^(trace[:.]|traceDuration$|root)/.test(field) ||
     (ofRoots && [ROOT.field, FAILED.field, 'status', 'duration'].includes(field));
   return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);
 }
 
+/** Whether a field's value depends on other spans of the trace. */
+export function readsOtherSpans(field: string): boolean {
+  return /^(trace([:.]|Duration)|root|parent\.|nestedSet(Left|Right)|words$|span:(childCount|selfTime|parent|call))/.test(
+    field,
+  );
+}
+
 /** Whether a query only tests each span by itself, and so finds the same spans in the parts of a split trace. */
 export function testsSingleSpans(query: string): boolean {
-  const ofOthers =
-    /^(trace(:|Duration)|root|parent\.|nestedSetLeft|nestedSetRight|words$|span:(childCount|parent|call))/;
   return (
-    filterOf(query) !== undefined && !wordsOf(query).some(({ kind, text }) => kind === 'word' && ofOthers.test(text))
+    filterOf(query) !== undefined && !wordsOf(query).some(({ kind, text }) => kind === 'word' && readsOtherSpans(text))
   );
 }
 

@@ -3,7 +3,7 @@ import { wordsOf } from './tokens';
 import { plain } from './words';
 
 /** Fields that the filter within a trace refuses, because they depend on other spans. */
-const OF_TRACE = /^(trace:|traceDuration$|root|nestedSet|span:(childCount$|call|parentService$)|parent\.)/;
+const OF_TRACE = /^(trace[:.]|traceDuration$|root|nestedSet|span:(childCount$|selfTime$|call|parentService$)|parent\.)/;
 
 /** The filter that marks the matches of a search in one of its traces; undefined if there is nothing to mark. */
 export function marksFor(query: string): string | undefined {

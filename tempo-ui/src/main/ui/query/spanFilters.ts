@@ -53,7 +53,8 @@ export function inTracesWith(spans: string, condition: Condition): string {
 export function leavesSpansOpen(query: string): boolean {
   return (
     conditionsOf(splitExclusion(selecting(query)).rest)?.every(
-      ({ field, anywhere }) => anywhere || /^(resource\.|span:service$|status$|span:outcome$|duration$)/.test(field),
+      ({ field, anywhere }) =>
+        anywhere || /^(resource\.|trace\.|span:service$|status$|span:outcome$|duration$)/.test(field),
     ) ?? false
   );
 }

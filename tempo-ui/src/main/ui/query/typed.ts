@@ -33,7 +33,9 @@ export function scoped(field: string, names: string[]): string | undefined {
   const found = ['span', 'resource', 'event', 'link']
     .map((scope) => fieldName(scope, field))
     .filter((name) => names.includes(name));
-  return found[1]?.startsWith('resource.') ? fieldName('', field) : (found[0] ?? SHORT_NAMES.get(field));
+  // Some SDKs send keys such as trace.flags, so a known key comes before the scope.
+  const otherwise = field.startsWith('trace.') ? field : SHORT_NAMES.get(field);
+  return found[1]?.startsWith('resource.') ? fieldName('', field) : (found[0] ?? otherwise);
 }
 
 /** A TraceQL comparison from parts as users type them: without scope, quotes or unit. */
@@ -47,7 +49,7 @@ function literalFor(field: string, operator: string, value: string): string {
   if (/^(span:)?(status|kind)$/.test(field)) {
     return bare.toLowerCase();
   }
-  if (/^((span:|trace:)?duration|traceDuration)$/.test(field)) {
+  if (/^((span:|trace:)?duration|traceDuration|span:selfTime)$/.test(field)) {
     return NUMBER.test(bare) && Number(bare) !== 0 ? `${bare}ms` : bare;
   }
   if (/^["`]/.test(value)) {

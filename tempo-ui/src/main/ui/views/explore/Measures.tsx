@@ -17,6 +17,7 @@ import { linkChoosing, linkTo, type View } from '../../state/url';
 import { groupsOf, joinHint, ORDERS, seriesFor } from './groups';
 import { GroupChoices, GroupTable } from './GroupTable';
 import { totalsOf } from './totals';
+import { TraceScopeOffer } from './TraceScopeOffer';
 import type { Step } from './trend';
 
 const MOST_LINES = 6;
@@ -173,7 +174,10 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
             {(!isOfService || view.of) && <GroupChoices view={view} by={by} of={of} range={range} />}
             {grouped.failure !== undefined && <Problem failure={grouped.failure} part="No table" />}
             {grouped.value && groups.length > 0 && (
-              <GroupTable {...grouped.value} view={view} groups={groups} order={order} noun={noun} />
+              <>
+                <TraceScopeOffer {...grouped.value} key={`${grouped.value.by} ${grouped.value.spans}`} />
+                <GroupTable {...grouped.value} view={view} groups={groups} order={order} noun={noun} />
+              </>
             )}
           </section>
         )

@@ -9,6 +9,7 @@ import {
   FULL_SERVICE,
   narrowed,
   OPERATION,
+  readsOtherSpans,
   testsSingleSpans,
   type Condition,
 } from '../../query/conditions';
@@ -51,7 +52,7 @@ const MOST_WITH_STEPS = 200;
 const LARGEST = 30;
 const MOST_ELEMENTS = 20;
 
-const ATTRIBUTE = /^(span|resource)?\./;
+const ATTRIBUTE = /^(trace|parent|span|resource)?\./;
 /** Fields with so few values that all groups get steps, without counting them first. */
 const FEW_VALUES = [SERVICE, 'kind', 'status'];
 
@@ -68,8 +69,8 @@ export interface Grouped {
 }
 
 /** Without this hint, the server's names of services and operations would have it join all split traces. */
-export function joinHint(spans: string): string {
-  return `join=${!testsSingleSpans(spans)}`;
+export function joinHint(spans: string, by = ''): string {
+  return `join=${!testsSingleSpans(spans) || readsOtherSpans(by)}`;
 }
 
 /** Groups the spans of a range by a field. Operations of different services are different groups. */
@@ -80,7 +81,7 @@ export async function groupsOf(
   signal: AbortSignal,
   sample?: Sample,
 ): Promise<Grouped> {
-  const joins = joinHint(spans);
+  const joins = joinHint(spans, by);
   const hints = sample ? `${joins}, ${SMALL_SCAN}` : joins;
   const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
   const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(

@@ -5,9 +5,39 @@ import { OnlyTheLast, Problem } from '../../parts/Parts';
 import { calculates, stagesOf } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
+import { change, useView } from '../../state/url';
+import { TotalsTable } from './TotalsTable';
 
-/** A chart of the result of a metrics query. */
-export function QueryChart({ query, range, after }: { query: string; range: Range; after: Answer<unknown> }) {
+interface Props {
+  query: string;
+  range: Range;
+  after: Answer<unknown>;
+}
+
+/** The result of a metrics query: a chart, or with `as=table` its totals. */
+export function QueryChart(props: Props) {
+  const isTable = useView().as === 'table';
+  return (
+    <section class="measured">
+      <div class="tabs" role="tablist" aria-label="Form of the result">
+        <button
+          type="button"
+          role="tab"
+          aria-selected={!isTable}
+          onClick={() => change({ as: undefined, sort: undefined })}
+        >
+          Chart
+        </button>
+        <button type="button" role="tab" aria-selected={isTable} onClick={() => change({ as: 'table' })}>
+          Table
+        </button>
+      </div>
+      {isTable ? <TotalsTable {...props} /> : <SeriesChart {...props} />}
+    </section>
+  );
+}
+
+function SeriesChart({ query, range, after }: Props) {
   const { value, failure } = useAnswer(
     async (signal) => {
       const covered = await measurable(range);
@@ -20,7 +50,7 @@ export function QueryChart({ query, range, after }: { query: string; range: Rang
     return <Problem failure={failure} />;
   }
   return (
-    <section class="measured">
+    <>
       {value && (
         <Chart
           title={calculates(value.query) ? value.query : stagesOf(value.query).measure.replace(/^\|\s*/, '')}
@@ -31,6 +61,6 @@ export function QueryChart({ query, range, after }: { query: string; range: Rang
         />
       )}
       <OnlyTheLast length={value?.only} />
-    </section>
+    </>
   );
 }
