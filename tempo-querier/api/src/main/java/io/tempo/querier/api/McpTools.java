@@ -59,7 +59,7 @@ final class McpTools {
                         "docs-traceql",
                         "Explains TraceQL, with examples. Read it before you write a query.",
                         "traceql-",
-                        List.of("aggregates", "basic", "metrics", "structural")));
+                        List.of("aggregates", "basic", "metrics", "recipes", "structural")));
         tools.add(
                 documents(
                         "docs-config",

@@ -18,6 +18,7 @@ public final class Documents {
                     read("traceql", "aggregates", "Counting, grouping and selecting spans"),
                     read("traceql", "structural", "Relations between spans of one trace"),
                     read("traceql", "metrics", "Time series from spans"),
+                    read("traceql", "recipes", "Queries across many requests, such as by customer"),
                     read("config", "overview", "How the server is configured"),
                     read("config", "reference", "The settings that are changed most often"));
 

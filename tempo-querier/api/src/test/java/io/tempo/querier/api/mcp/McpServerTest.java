@@ -247,6 +247,7 @@ class McpServerTest {
                         "docs://traceql/aggregates",
                         "docs://traceql/structural",
                         "docs://traceql/metrics",
+                        "docs://traceql/recipes",
                         "docs://config/overview",
                         "docs://config/reference");
         for (String uri : uris) {
