@@ -116,9 +116,23 @@ class WholeTraceFilterTest {
                                 "{} | count() < 2",
                                 "{ traceDuration < 1s }",
                                 "{ span:childCount = 0 }",
+                                "{ span:selfTime > 1s }",
                                 "{ parent.span.user = nil }",
                                 "{} !> {}"))
                 .allMatch(query -> selector(query).needsWholeTraces());
+    }
+
+    @Test
+    void aRedactionRefusesTheValueOfATrace() {
+        for (String query :
+                List.of(
+                        "{ trace.span.user = `ann` }",
+                        "{ } > { trace.user = nil }",
+                        "{ } | by(trace.user) | count() > 1")) {
+            assertThatThrownBy(() -> selector(query).checkQuery())
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("write .user, which matches any span");
+        }
     }
 
     @Test

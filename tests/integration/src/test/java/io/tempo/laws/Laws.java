@@ -60,6 +60,7 @@ final class Laws {
         metrics(queries.metrics());
         orIsAUnion();
         labelsMeetTheFilter();
+        aTraceHasOneValue();
         aggregatesAgreeWithMetrics();
         String tag = choose.oneIn(4) ? choose.of("name", "span:outcome") : queries.attribute();
         if (choose.oneIn(3)) {
@@ -118,6 +119,17 @@ final class Laws {
                                 .ifPresent(found -> violated(law, query, tenant, found));
                     }
                 });
+    }
+
+    /** {@code trace.x} exists for all spans of the traces in which a span has {@code x}. */
+    private void aTraceHasOneValue() {
+        String scope = choose.of("span.", "resource.", ".");
+        String key = choose.of("n", "s", "f", "tags", "x");
+        String ofTrace = "trace." + (scope.equals(".") ? "" : scope) + key;
+        sameSpans(
+                "a trace has one value",
+                new Query("{ %s%s != nil } && { }".formatted(scope, key), "", true),
+                new Query("{ %s != nil }".formatted(ofTrace), "", true));
     }
 
     /** If a filter wants one value of a field, all series by that field have this value. */

@@ -19,7 +19,7 @@ final class RandomQueries {
     private static final List<String> SCOPES =
             List.of(
                     ("span. span. span. resource. . event. event. link. instrumentation. parent."
-                                    + " parent.span. parent.resource.")
+                         + " parent.span. parent.resource. trace. trace.span. trace.resource.")
                             .split(" ", -1));
 
     private static final List<String> OF_ROLLUPS =
@@ -271,7 +271,7 @@ final class RandomQueries {
                     case SPAN_OUTCOME, CALL_OUTCOME, TRACE_OUTCOME ->
                             equality + choose.of("`ok`", "`failed`", "`refused`", "`handled`");
                     case CALL_TARGET -> choose.of(" != ``", " =~ `service:.*`");
-                    case DURATION, TRACE_DURATION, EVENT_TIME_SINCE_START ->
+                    case DURATION, SELF_TIME, TRACE_DURATION, EVENT_TIME_SINCE_START ->
                             comparison() + choose.of("0", "20ms", "1s", "1.5m");
                     case STATUS -> equality + choose.of("error", "ok", "unset");
                     case KIND ->
@@ -302,7 +302,12 @@ final class RandomQueries {
 
     private String numericField() {
         return choose.oneIn(3)
-                ? choose.of("duration", "trace:duration", "event:timeSinceStart", "span:childCount")
+                ? choose.of(
+                        "duration",
+                        "trace:duration",
+                        "event:timeSinceStart",
+                        "span:childCount",
+                        "span:selfTime")
                 : choose.of(SCOPES) + choose.of("n", "n", "n", "n", "x", "tags");
     }
 

@@ -450,9 +450,7 @@ final class SpanTexts {
         return (written == Scope.SPAN ? spanFields : eventFields)
                 .computeIfAbsent(
                         key,
-                        _ ->
-                                new FieldExpression.Attribute(written, key, Position.NONE)
-                                        .text());
+                        _ -> new FieldExpression.Attribute(written, key, Position.NONE).text());
     }
 
     private Value first(AttributeScope scope, int owner, List<String> keys) {

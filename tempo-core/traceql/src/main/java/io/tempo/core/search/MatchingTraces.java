@@ -84,19 +84,26 @@ public final class MatchingTraces {
     }
 
     /**
-     * Checks that a search may choose traces to delete. Of several values in a trace, {@code trace.} sees only one, so
-     * it would keep traces that have the unwanted value.
+     * Checks that a search may choose traces to delete. Of several values in a trace, {@code
+     * trace.} sees only one, so it would keep traces that have the unwanted value.
      *
      * @throws TraceQlException if it has that scope
      */
     public static void checkForDeletion(Query query) {
         for (FieldExpression.Field field : QueryPlan.of(query).fieldsRead()) {
-            if (field instanceof FieldExpression.Attribute attribute && attribute.origin() == Origin.TRACE) {
+            if (field instanceof FieldExpression.Attribute attribute
+                    && attribute.origin() == Origin.TRACE) {
                 throw new TraceQlException(
                         TraceQlException.Kind.UNSUPPORTED,
                         field.at(),
                         "redactions and retention rules cannot use %s, which is only one of a trace's values: write %s, which matches any span"
-                                .formatted(field.text(), new FieldExpression.Attribute(Scope.UNSCOPED, attribute.name(), field.at()).text()));
+                                .formatted(
+                                        field.text(),
+                                        new FieldExpression.Attribute(
+                                                        Scope.UNSCOPED,
+                                                        attribute.name(),
+                                                        field.at())
+                                                .text()));
             }
         }
     }

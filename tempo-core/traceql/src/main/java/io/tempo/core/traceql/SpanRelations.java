@@ -226,7 +226,8 @@ public final class SpanRelations {
         for (FieldExpression condition : operands(filter, Operator.AND)) {
             if (isPlain(condition)) {
                 ofOneSpan.add(condition);
-            } else if (condition instanceof FieldExpression.Exists(Attribute field, Position at) && field.origin() == Origin.TRACE) {
+            } else if (condition instanceof FieldExpression.Exists(Attribute field, Position at)
+                    && field.origin() == Origin.TRACE) {
                 required.add(new FieldExpression.Exists(field.own(), at));
             } else if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
                 operands(any, Operator.OR).stream()
@@ -242,16 +243,25 @@ public final class SpanRelations {
                         .each()
                         .forEach(word -> required.add(new FieldExpression.Words(word, words.at())));
             } else if (condition
-                            instanceof BinaryOperation(Operator operator, Field field, Literal value, _)
+                            instanceof
+                            BinaryOperation(Operator operator, Field field, Literal value, _)
                     && operator.isBoolean()
                     && !operator.isLogical()) {
                 if (ErrorConditions.isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)) {
                     required.add(ErrorConditions.ofSomeSpan((BinaryOperation) condition));
-                } else if (field instanceof Attribute attribute && attribute.origin() == Origin.TRACE) {
-                    // The span that gives the trace its value passes the same test, in whichever fragment it is.
-                    required.add(new BinaryOperation(operator, attribute.own(), value, condition.at()));
+                } else if (field instanceof Attribute attribute
+                        && attribute.origin() == Origin.TRACE) {
+                    // The span that gives the trace its value passes the same test, in whichever
+                    // fragment it is.
+                    required.add(
+                            new BinaryOperation(operator, attribute.own(), value, condition.at()));
                 } else if (isLeastSelfTime(field, operator, value)) {
-                    ofOneSpan.add(new BinaryOperation(operator, new IntrinsicField(Intrinsic.DURATION, field.at()), value, condition.at()));
+                    ofOneSpan.add(
+                            new BinaryOperation(
+                                    operator,
+                                    new IntrinsicField(Intrinsic.DURATION, field.at()),
+                                    value,
+                                    condition.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
                 }
@@ -263,7 +273,10 @@ public final class SpanRelations {
         return required;
     }
 
-    /** Whether a comparison sets a lower limit for the self time, which the span's duration then also meets. */
+    /**
+     * Whether a comparison sets a lower limit for the self time, which the span's duration then
+     * also meets.
+     */
     private static boolean isLeastSelfTime(Field field, Operator operator, Literal limit) {
         return field instanceof IntrinsicField(Intrinsic intrinsic, _)
                 && intrinsic == Intrinsic.SELF_TIME

@@ -279,7 +279,12 @@ public final class NaiveEvaluator {
     }
 
     private Object attribute(Attribute a, Model of) {
-        Model span = a.parent() ? of.parent() : of;
+        Model span =
+                switch (a.origin()) {
+                    case OWN -> of;
+                    case PARENT -> of.parent();
+                    case TRACE -> throw new IllegalArgumentException(a.text());
+                };
         if (span == null) {
             return null;
         }

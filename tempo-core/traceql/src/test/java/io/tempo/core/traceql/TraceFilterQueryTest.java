@@ -31,6 +31,8 @@ class TraceFilterQueryTest {
                 "{ .a } | rate() => only a single TraceQL filter is supported: got a metrics query",
                 "({ .a } | rate()) * 2 => only a single TraceQL filter is supported: got a metrics"
                         + " query",
+                "{ trace.span.a = 1 } => the scope trace. is not supported by this filter: write span.a",
+                "{ span:selfTime > 1s } => intrinsic is not supported by this filter: \"span:selfTime\"",
                 "{ !(.a || trace:duration > 1s) } => intrinsic is not supported by this filter:"
                         + " \"traceDuration\"",
             })

@@ -131,8 +131,8 @@ class TraceQlProperties {
 
     @Property(tries = 1000)
     void everyAttributeNameIsReadBack(
-            @ForAll Scope scope, @ForAll boolean parent, @ForAll String name) {
-        boolean nested = parent && scope.compareTo(Scope.RESOURCE) <= 0;
+            @ForAll Scope scope, @ForAll Origin origin, @ForAll String name) {
+        Origin nested = scope.compareTo(Scope.RESOURCE) <= 0 ? origin : Origin.OWN;
         var attribute = new FieldExpression.Attribute(scope, nested, name, Position.NONE);
         assertThat(TraceQl.parseAttribute(attribute.text())).isEqualTo(attribute);
     }
@@ -204,6 +204,10 @@ class TraceQlProperties {
                         "instrumentation.f",
                         "parent.g",
                         "parent.span.h",
+                        "trace.g",
+                        "trace.resource.h",
+                        "trace.\"id\"",
+                        "span:selfTime",
                         "name",
                         "duration",
                         "status",

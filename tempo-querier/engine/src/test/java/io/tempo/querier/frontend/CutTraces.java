@@ -137,6 +137,9 @@ final class CutTraces {
                 "rootName != `order`",
                 "span:childCount = 0",
                 "parent.span.n > 15",
+                "trace.span.n > 15",
+                "trace.resource.service.name = `mail`",
+                "span:selfTime > 2m",
                 "words(`order consume`)",
                 "words(`retry blue`)");
     }

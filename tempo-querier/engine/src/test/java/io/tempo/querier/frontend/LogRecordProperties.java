@@ -55,6 +55,7 @@ final class LogRecordProperties {
                     "{ event:name != nil }",
                     "{ span:childCount > 1 }",
                     "{ trace:duration < 2m }",
+                    "{ trace.resource.service.name != `web` }",
                     "{ } > { }",
                     "{ } | count() > 3",
                     "{ trace:outcome = `failed` }",

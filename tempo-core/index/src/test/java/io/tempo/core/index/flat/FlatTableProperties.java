@@ -144,6 +144,10 @@ final class FlatTableProperties {
                         "{ name = \"GET\" } !> { } | rate()",
                         "{ event:name = \"a\" } | rate()",
                         "{ parent.span.x = 1 } | rate()",
+                        "{ trace.span.x = 1 } | rate()",
+                        "{ } | rate() by (trace.resource.service.name)",
+                        "{ } | compare({ trace.span.x = nil })",
+                        "{ } | sum_over_time(span:selfTime)",
                         "{ words(\"a\") } | rate()",
                         "{ } | rate() with (sample=0.1)",
                         "{ } | compare({ status = error })")) {

@@ -82,12 +82,13 @@ public final class PlanColumns {
     }
 
     private static List<TableColumn> of(Field field, boolean mayBeText) {
-        List<TableColumn> columns = new ArrayList<>(
-                switch (field.origin()) {
-                    case OWN -> List.of();
-                    case PARENT -> TREE;
-                    case TRACE -> TraceAttributes.COLUMNS;
-                });
+        List<TableColumn> columns =
+                new ArrayList<>(
+                        switch (field.origin()) {
+                            case OWN -> List.of();
+                            case PARENT -> TREE;
+                            case TRACE -> TraceAttributes.COLUMNS;
+                        });
         switch (Column.of(field)) {
             case Column.Numbers numbers when numbers.withoutChildren() -> {
                 columns.addAll(TREE);

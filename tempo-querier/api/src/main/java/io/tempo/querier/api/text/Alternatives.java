@@ -184,7 +184,9 @@ public final class Alternatives {
                     case Exists exists -> exists.operand();
                     default -> condition;
                 };
-        if (!(left instanceof Attribute attribute) || attribute.origin() != Origin.OWN || known.has(attribute)) {
+        if (!(left instanceof Attribute attribute)
+                || attribute.origin() != Origin.OWN
+                || known.has(attribute)) {
             return;
         }
         String field = attribute.text();

@@ -3,6 +3,7 @@ package io.tempo.querier.api.text;
 import io.tempo.core.config.schema.Spelling;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.StaticType;
 import io.tempo.core.traceql.TraceQl;
@@ -101,6 +102,11 @@ record TypedComparison(String key, String operator, String value) {
             return on("trace:outcome");
         }
         return (key.equals("span.kind") ? on("kind") : Optional.<String>empty())
+                // Some SDKs send keys such as trace.flags.
+                .or(() ->
+                        known.field(key)
+                                .filter(_ -> key.startsWith(Origin.TRACE.prefix()))
+                                .flatMap(this::on))
                 .or(() -> on(key))
                 .or(() -> known.field(key).flatMap(this::on))
                 .or(() -> Optional.ofNullable(SHORT_NAMES.get(key)).flatMap(this::on));

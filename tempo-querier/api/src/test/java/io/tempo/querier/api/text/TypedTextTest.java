@@ -35,6 +35,7 @@ final class TypedTextTest {
                                     "http.response.status_code",
                                     "region",
                                     "tenant.id",
+                                    "trace.flags",
                                     "db.query.text"),
                             Scope.RESOURCE,
                             List.of("region", "service.name", "k8s.pod.name"),
@@ -63,6 +64,8 @@ final class TypedTextTest {
                     bash: rm -rf failed -> { words("bash: rm -rf failed") }
                     exit code -137, see log -> { words("exit code -137, see log") }
                     Error: !important is NOT valid -> { words("Error: !important is NOT valid") }
+                    trace.region=eu -> { trace.region = "eu" }
+                    trace.flags=x -> { span.trace.flags = "x" }
                     region!=nil -> { .region != nil }
                     outcome=failed -> { trace:outcome = "failed" }
                     500 http.route=/cart x -> ({ words("500 x") } && { }) | { span.http.route = "/cart" }

@@ -110,8 +110,7 @@ public final class ExamplePaths {
         for (KeyValue attribute : attributes) {
             String key = attribute.getKey();
             if (!key.isEmpty()) {
-                String text =
-                        new FieldExpression.Attribute(scope, key, Position.NONE).text();
+                String text = new FieldExpression.Attribute(scope, key, Position.NONE).text();
                 FieldRole.of(key)
                         .ifPresent(role -> fields.putIfAbsent(key, new Field(key, text, role)));
             }
