@@ -282,10 +282,27 @@ final class Model implements AutoCloseable {
     void runUntilRest() {
         senders.sendLateSpansBefore(Instant.MAX);
         flush();
-        if (deployment.mode().hasReplicas() && hasPossibleDuplicates()) {
-            // Their jobs wait for the last retries, which is longer than the quiet time.
+        awaitLastRetries();
+        runUntilQuiet();
+        // The flush waits for one copy of each span, so a second copy may be stored only by now.
+        if (awaitLastRetries()) {
+            runUntilQuiet();
+        }
+    }
+
+    /**
+     * The jobs that remove duplicates wait for the last retries, which takes longer than the quiet
+     * time. Returns whether there are such jobs.
+     */
+    private boolean awaitLastRetries() {
+        boolean waits = deployment.mode().hasReplicas() && hasPossibleDuplicates();
+        if (waits) {
             runFor(Duration.ofMinutes(8));
         }
+        return waits;
+    }
+
+    private void runUntilQuiet() {
         for (int ticks = 0, quiet = 0; quiet < QUIET_TICKS; ticks++) {
             if (ticks == MAX_TICKS_UNTIL_REST) {
                 throw new AssertionError("endless work: workers get jobs without any input");
