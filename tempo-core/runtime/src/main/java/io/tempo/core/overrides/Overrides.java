@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -51,10 +52,10 @@ public final class Overrides implements AutoCloseable {
     private volatile TenantLimits tenants = TenantLimits.NONE;
 
     /** Guarded by this. */
-    private Map<TenantId, UserLimits> userLimits = Map.of();
+    private final Map<TenantId, UserLimits> userLimits = new HashMap<>();
 
     private Section defaultSection;
-    private volatile Map<TenantId, Limits> overlaid = Map.of();
+    private final Map<TenantId, Limits> overlaid = new ConcurrentHashMap<>();
 
     private Overrides(OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
         this.config = config;
@@ -114,24 +115,19 @@ public final class Overrides implements AutoCloseable {
     }
 
     /**
-     * Replaces all limits that were set through the API.
+     * Replaces the limits that a tenant has set through the API.
      *
+     * @param limits empty if it has none
      * @param defaults {@code overrides.defaults} by key
      */
-    public synchronized void overlay(Map<TenantId, UserLimits> limits, Section defaults) {
-        userLimits = Map.copyOf(limits);
+    public synchronized void overlay(TenantId tenant, Optional<UserLimits> limits, Section defaults) {
         defaultSection = defaults;
-        merge();
+        userLimits.compute(tenant, (_, _) -> limits.orElse(null));
+        limits.ifPresentOrElse(own -> merge(tenant, own), () -> overlaid.remove(tenant));
     }
 
-    private void merge() {
-        Map<TenantId, Limits> merged = new HashMap<>();
-        userLimits.forEach(
-                (tenant, own) ->
-                        merged.put(
-                                tenant,
-                                Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
-        overlaid = merged;
+    private void merge(TenantId tenant, UserLimits own) {
+        overlaid.put(tenant, Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection))));
     }
 
     /** The entry of the runtime file that applies: the tenant's, or else {@code *}. Read-only. */
@@ -199,7 +195,7 @@ public final class Overrides implements AutoCloseable {
         String text = TenantLimits.read(file);
         if (!text.equals(lastText)) {
             tenants = parser.apply(text);
-            merge();
+            userLimits.forEach(this::merge);
             boolean first = lastText == null;
             lastText = text;
             tenants.warnings().forEach(warning -> log.warn("{}", warning));

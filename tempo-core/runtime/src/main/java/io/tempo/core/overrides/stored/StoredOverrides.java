@@ -104,9 +104,6 @@ public final class StoredOverrides implements AutoCloseable {
                 .removeIf(now -> new Listed(now.getValue(), true).equals(listed.get(now.getKey())));
         Concurrently.forEach(
                 found.keySet(), PARALLEL_READS, tenant -> refresh(tenant, found.get(tenant)));
-        if (!found.isEmpty()) {
-            apply();
-        }
     }
 
     private void refresh(TenantId tenant, List<ObjectInfo> objects) {
@@ -134,10 +131,7 @@ public final class StoredOverrides implements AutoCloseable {
 
     private void set(TenantId tenant, Optional<UserLimits> document) {
         limits.compute(tenant, (_, _) -> document.orElse(null));
-    }
-
-    private void apply() {
-        overrides.overlay(limits, defaults);
+        overrides.overlay(tenant, document, defaults);
     }
 
     OverridesStore.Stored read(TenantId tenant) throws IOException {
@@ -152,7 +146,6 @@ public final class StoredOverrides implements AutoCloseable {
         try {
             String etag = store.write(tenant, before, document);
             set(tenant, document);
-            apply();
             return etag;
         } finally {
             lock.unlock();

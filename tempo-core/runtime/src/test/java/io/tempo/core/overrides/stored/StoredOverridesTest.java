@@ -134,6 +134,18 @@ final class StoredOverridesTest {
     }
 
     @Test
+    void aWriteRebuildsOnlyTheLimitsOfItsTenant() throws IOException {
+        put("overrides/other/overrides.json", "{\"forwarders\": [\"old\"]}");
+        Node node = start(false);
+        var before = node.overrides.forTenant(new TenantId("other"));
+
+        node.write(forwarder("api"));
+
+        assertThat(node.overrides.forTenant(new TenantId("other"))).isSameAs(before);
+        assertThat(before.forwarders()).containsExactly("old");
+    }
+
+    @Test
     void ofTwoWritersOneWins() throws IOException {
         Node first = start(false);
         Node second = start(false);
