@@ -31,6 +31,7 @@ final class PinningTest {
     private static final TraceId TRACE = LargeTraces.id(0);
 
     private final List<String> written = new ArrayList<>();
+    private final List<String> listed = new ArrayList<>();
     private FrontendKit kit;
     private LocalWorkers workers;
     private Pinning pinning;
@@ -46,6 +47,8 @@ final class PinningTest {
         objects.failWhen((operation, key) -> {
             if (operation.equals("put")) {
                 written.add(key);
+            } else if (operation.equals("list")) {
+                listed.add(key);
             }
         });
         pinning =
@@ -92,5 +95,28 @@ final class PinningTest {
                 .message()
                 .containsOnlyOnce(TRACE.toHex())
                 .containsSubsequence(TRACE.toHex(), LargeTraces.id(1).toHex());
+    }
+
+    @Test
+    void aPinListsItsTenantOnce() throws Exception {
+        pin(TRACE);
+
+        assertThat(listed).filteredOn(folder -> !folder.contains(TRACE.toHex())).hasSize(1);
+    }
+
+    @Test
+    void roomThatAnotherProcessHasMadeIsUsedAtOnce() throws Exception {
+        for (int i = 0; i < 4; i++) {
+            pin(TRACE);
+        }
+        written.clear();
+        assertThatThrownBy(() -> pin(TRACE)).hasMessageContaining("limit of 4 pins");
+        assertThat(written).isEmpty();
+
+        PinStore other = new PinStore(kit.objects);
+        other.delete(other.list().getFirst());
+        pin(TRACE);
+
+        assertThat(other.list()).hasSize(4);
     }
 }

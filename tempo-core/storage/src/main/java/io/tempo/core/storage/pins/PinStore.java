@@ -22,11 +22,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -35,8 +35,9 @@ import java.util.regex.Pattern;
  * {@code <pin id>.commit} makes them visible. Both are written once. Between the two, the writer
  * checks that no redaction has begun and no limit is exceeded.
  *
- * <p>Only the names of pins are kept in memory, so a deletion takes effect in all processes at
- * once. Methods throw {@link IOException} if the store fails or a pin is damaged. Thread-safe.
+ * <p>Only the names and sizes of pins are kept in memory, so a deletion takes effect in all
+ * processes at once. Methods throw {@link IOException} if the store fails or a pin is damaged.
+ * Thread-safe.
  */
 public final class PinStore {
 
@@ -46,19 +47,19 @@ public final class PinStore {
     private static final String SPANS = ".otlp";
     private static final String COMMIT = ".commit";
 
-    private static final Pattern KEY =
+    private static final Pattern NAME =
             Pattern.compile(
                     FOLDER
                             + "/(?!\\.\\.?/)([\\w!.*'()-]{1,150})/([0-9a-f]{32})/"
-                            + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.(?:otlp|commit)");
+                            + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
 
     /** A pin that stays uncommitted for this long has lost its writer. */
     private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
 
     private final ObjectStore objects;
 
-    /** The names of the pins that listings have shown, committed or not. */
-    private final NavigableSet<String> known = new ConcurrentSkipListSet<>();
+    /** By name, the pins as listings have last shown them, committed or not. */
+    private final NavigableMap<String, Pin> known = new ConcurrentSkipListMap<>();
 
     private volatile boolean lastPollFailed;
     private volatile boolean hasUncommitted;
@@ -119,30 +120,61 @@ public final class PinStore {
 
     private List<Pin> list(String folder) throws IOException {
         // Taken first, so that a pin which is written meanwhile stays known.
-        Set<String> gone = new HashSet<>(knownIn(folder));
-        Map<String, Long> sizes = new HashMap<>();
-        List<ObjectInfo> listed = objects.list(folder);
-        listed.forEach(object -> sizes.put(object.key(), object.size()));
-        List<Pin> pins = new ArrayList<>();
-        for (ObjectInfo object : listed) {
-            Matcher key = KEY.matcher(object.key());
-            String name = key.matches() ? object.key().substring(0, key.end(3)) : null;
-            if (name != null && (pins.isEmpty() || !pins.getLast().name().equals(name))) {
-                pins.add(
-                        new Pin(
-                                new TenantId(key.group(1)),
-                                TraceId.fromHex(key.group(2)),
-                                UUID.fromString(key.group(3)),
-                                sizes.getOrDefault(name + SPANS, 0L),
-                                sizes.containsKey(name + SPANS)
-                                        && sizes.containsKey(name + COMMIT)));
-                known.add(name);
-                gone.remove(name);
+        Map<String, Pin> gone = new HashMap<>(knownIn(folder));
+        Map<String, Long> sizes = new LinkedHashMap<>();
+        Set<String> committed = new HashSet<>();
+        for (ObjectInfo object : objects.list(folder)) {
+            String key = object.key();
+            if (key.endsWith(SPANS)) {
+                sizes.put(key.substring(0, key.length() - SPANS.length()), object.size());
+            } else if (key.endsWith(COMMIT)) {
+                String name = key.substring(0, key.length() - COMMIT.length());
+                sizes.putIfAbsent(name, null);
+                committed.add(name);
             }
         }
-        gone.forEach(known::remove);
+        List<Pin> pins = new ArrayList<>();
+        sizes.forEach((name, size) -> {
+            Pin before = gone.remove(name);
+            Pin named = before != null ? before : parse(name);
+            if (named != null) {
+                Pin pin =
+                        new Pin(
+                                named.tenant(),
+                                named.trace(),
+                                named.id(),
+                                size == null ? 0 : size,
+                                size != null && committed.contains(name));
+                pins.add(pin);
+                if (!pin.equals(before)) {
+                    known.put(name, pin);
+                }
+            }
+        });
+        gone.keySet().forEach(known::remove);
         markReplaced(pins);
         return pins;
+    }
+
+    /** Returns null if this is not the name of a pin. */
+    private static Pin parse(String name) {
+        Matcher parts = NAME.matcher(name);
+        return parts.matches()
+                ? new Pin(
+                        new TenantId(parts.group(1)),
+                        TraceId.fromHex(parts.group(2)),
+                        UUID.fromString(parts.group(3)),
+                        0,
+                        false)
+                : null;
+    }
+
+    /**
+     * The pins of a tenant as listings have last shown them, also uncommitted ones. Makes no
+     * request.
+     */
+    public List<Pin> known(TenantId tenant) {
+        return List.copyOf(knownIn(folder(tenant)).values());
     }
 
     /** A listing has the versions of a pin next to each other, the latest last. */
@@ -160,7 +192,7 @@ public final class PinStore {
 
     /** The names of the pins that listings have shown of each tenant. Makes no request. */
     public Map<TenantId, Set<String>> knownNames() {
-        return known.stream()
+        return known.keySet().stream()
                 .collect(
                         groupingBy(
                                 name -> new TenantId(name.split("/", -1)[1]),
@@ -168,8 +200,8 @@ public final class PinStore {
                                 toSet()));
     }
 
-    private Set<String> knownIn(String folder) {
-        return known.subSet(folder, folder + Character.MAX_VALUE);
+    private Map<String, Pin> knownIn(String folder) {
+        return known.subMap(folder, folder + Character.MAX_VALUE);
     }
 
     /**

@@ -76,7 +76,7 @@ public final class Pinning {
             throws ApiException, IOException, InterruptedException {
         TenantId tenant = caller.first();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            checkLimits(tenant, store.list(tenant), 0);
+            checkRoom(tenant);
             String redactions = version(tenant, id, TracesData.getDefaultInstance());
             TracesData trace = lookUp(caller, id);
             ObjectNode description =
@@ -98,6 +98,18 @@ public final class Pinning {
         }
         throw new ApiException(
                 HttpStatus.CONFLICT, "the trace was redacted or unpinned meanwhile; try again");
+    }
+
+    /**
+     * Spares a full tenant the lookup and the write. The check before the commit is what counts.
+     */
+    private void checkRoom(TenantId tenant) throws ApiException, IOException {
+        try {
+            checkLimits(tenant, store.known(tenant), 0);
+        } catch (ApiException fullAtLastListing) {
+            // Another process may have removed pins since.
+            checkLimits(tenant, store.list(tenant), 0);
+        }
     }
 
     /** The version of the tenant's redactions; refuses a trace that one of them may be removing. */
