@@ -14,14 +14,29 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The archive of loaded classes (JEP 350) for a server without a {@link StartupCache}. The JVM
- * writes it into the user's cache folder when the server first exits, and again after a change of
- * the jar or of Java.
+ * The archive of loaded classes (JEP 350) for a process without a {@link StartupCache}. The JVM
+ * writes it into the user's cache folder when the process first exits, and again after a change of
+ * the jar or of Java. Servers and commands load different classes, so each have their own.
  */
 final class ClassArchive {
 
-    /** A full archive has 45 to 65 MB. One from a start that failed early is of little use. */
-    private static final long MIN_BYTES = 25 << 20;
+    /** Whose archive it is. */
+    enum Owner {
+        /** A full archive has 45 to 65 MB. */
+        SERVER("", 25 << 20),
+        /** A command leaves 8 to 16 MB, and 4 MB if its arguments are wrong. */
+        COMMAND("-commands", 6 << 20);
+
+        private final String suffix;
+
+        /** A smaller archive is from a process that failed early, and is of little use. */
+        private final long minBytes;
+
+        Owner(String suffix, long minBytes) {
+            this.suffix = suffix;
+            this.minBytes = minBytes;
+        }
+    }
 
     /** Archives of other jars that are kept, since several versions may be in use. */
     private static final int MAX_OTHERS = 2;
@@ -32,7 +47,7 @@ final class ClassArchive {
     private ClassArchive() {}
 
     /** The JVM options that use or write the archive; none without a folder for it. */
-    static List<String> options(Path jar, Map<String, String> environment) {
+    static List<String> options(Path jar, Owner owner, Map<String, String> environment) {
         try {
             Path folder = folder(environment);
             if (!folder.isAbsolute()
@@ -42,15 +57,15 @@ final class ClassArchive {
                     || !isOwn(folder)) {
                 return List.of();
             }
-            File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + ".jsa").toFile();
+            File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + owner.suffix + ".jsa").toFile();
             // Others may be allowed to create files in the folder.
             if (Files.exists(archive.toPath(), LinkOption.NOFOLLOW_LINKS)
                     && !isOwnFile(archive.toPath())) {
                 Files.delete(archive.toPath());
             }
-            if (archive.length() < MIN_BYTES || !hasHeader(archive)) {
+            if (archive.length() < owner.minBytes || !hasHeader(archive)) {
                 delete(archive);
-                deleteOldest(folder);
+                deleteOldest(folder, owner);
             }
             return List.of(
                     "-XX:+AutoCreateSharedArchive",
@@ -97,8 +112,8 @@ final class ClassArchive {
         return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && isOwn(file);
     }
 
-    private static void deleteOldest(Path folder) {
-        File[] archives = folder.toFile().listFiles((parent, name) -> name.matches("[0-9a-f]{1,8}\\.jsa"));
+    private static void deleteOldest(Path folder, Owner owner) {
+        File[] archives = folder.toFile().listFiles((parent, name) -> name.matches("[0-9a-f]{1,8}" + owner.suffix + "\\.jsa"));
         Arrays.stream(archives == null ? new File[0] : archives)
                 .sorted(Comparator.comparingLong(File::lastModified).reversed())
                 .skip(MAX_OTHERS)

@@ -177,6 +177,13 @@ record JvmOptions(List<String> given, List<String> inherited) {
         return (arguments.isEmpty() || arguments.get(0).matches("-.*|demo")) && !isBrief(arguments);
     }
 
+    /** Whether they name one of the commands that share the HTTP client, and so most classes. */
+    static boolean asksAServer(List<String> arguments) {
+        return !arguments.isEmpty()
+                && arguments.get(0).matches("query|status|pin|redact|export|import|analyse")
+                && arguments.stream().noneMatch(argument -> argument.matches(BRIEF_FLAG));
+    }
+
     /** Whether the process waits for others or ends soon, so that compiling well does not pay. */
     private static boolean isBrief(List<String> arguments) {
         for (String argument : arguments) {
@@ -290,7 +297,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
         List<String> options = new ArrayList<>();
         if (!isServer(arguments)) {
             // Commands run beside a server, in the memory that it leaves. Its options are not theirs.
-            boolean readsBlocks = arguments.get(0).matches("blocks|export|import");
+            boolean readsBlocks = arguments.get(0).matches("blocks|export|import|analyse");
             options.addAll(
                     List.of("-Xms8m", readsBlocks ? "-XX:MaxRAMPercentage=25" : "-Xmx256m"));
         } else {

@@ -55,10 +55,11 @@ public final class Launcher {
         boolean isServer = JvmOptions.isServer(arguments);
         if (!options.nameACache()) {
             List<String> trained = cache.options();
-            added.addAll(
-                    trained.isEmpty() && isServer
-                            ? ClassArchive.options(jar, System.getenv())
-                            : trained);
+            added.addAll(trained);
+            if (trained.isEmpty() && (isServer || JvmOptions.asksAServer(arguments))) {
+                ClassArchive.Owner owner = isServer ? ClassArchive.Owner.SERVER : ClassArchive.Owner.COMMAND;
+                added.addAll(ClassArchive.options(jar, owner, System.getenv()));
+            }
         }
         String classPath = System.getProperty("java.class.path");
         if (isServer && sufficient && JvmOptions.isLinux()) {

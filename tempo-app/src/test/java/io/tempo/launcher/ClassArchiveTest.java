@@ -25,6 +25,7 @@ final class ClassArchiveTest {
     private List<String> options(String jar, Path caches) throws IOException {
         return ClassArchive.options(
                 Files.writeString(folder.resolve(jar), "classes"),
+                ClassArchive.Owner.SERVER,
                 Map.of("XDG_CACHE_HOME", caches.toString()));
     }
 
@@ -99,5 +100,16 @@ final class ClassArchiveTest {
     void serverStartsWithoutAUsableFolder() throws IOException {
         assertThat(options("a.jar", Files.createFile(folder.resolve("file")))).isEmpty();
         assertThat(options("a.jar", Path.of("relative"))).isEmpty();
+    }
+
+    @Test
+    void commandsHaveAnArchiveOfTheirOwn() throws IOException {
+        Path ofServer = write("a.jar", 26 << 20);
+
+        assertThat(ClassArchive.options(folder.resolve("a.jar"), ClassArchive.Owner.COMMAND, Map.of("XDG_CACHE_HOME", folder.toString())))
+                .contains("-XX:SharedArchiveFile=" + ofServer.toString().replace(".jsa", "-commands.jsa"));
+        assertThat(ofServer).exists();
+        assertThat(JvmOptions.asksAServer(List.of("query", "search"))).isTrue();
+        assertThat(JvmOptions.asksAServer(List.of("query", "--help"))).isFalse();
     }
 }
