@@ -9,6 +9,7 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.model.TraceId;
+import io.tempo.querier.job.SpanPages;
 
 import java.time.Duration;
 import java.util.List;
@@ -24,8 +25,8 @@ final class DecodedTraces {
     /** Long enough for a client to download one page of a trace. */
     private static final Duration IDLE = Duration.ofSeconds(15);
 
-    /** Bytes of all columns for one row. */
-    private static final long SPAN_BYTES = 90;
+    /** Bytes of all columns for one row, and of its place in the order of the pages. */
+    private static final long SPAN_BYTES = 98;
 
     private static final long ATTRIBUTE_BYTES = 13;
     private static final long EVENT_OR_LINK_BYTES = 20;
@@ -40,7 +41,7 @@ final class DecodedTraces {
      */
     record Starts(long first, long last) {}
 
-    private final Cache<Key, SpanColumns> spans;
+    private final Cache<Key, SpanPages> spans;
 
     /** Outlasts the spans, so that a page decodes only the blocks that it needs. */
     private final Cache<Key, Starts> starts =
@@ -54,8 +55,8 @@ final class DecodedTraces {
         spans =
                 Caffeine.newBuilder()
                         .maximumWeight(maxBytes)
-                        .<Key, SpanColumns>weigher(
-                                (key, columns) -> Math.clamp(bytes(columns), 0, Integer.MAX_VALUE))
+                        .<Key, SpanPages>weigher((key, pages) ->
+                                Math.clamp(bytes(pages.columns()), 0, Integer.MAX_VALUE))
                         .expireAfterAccess(IDLE)
                         .scheduler(Scheduler.systemScheduler())
                         .build();
@@ -66,11 +67,12 @@ final class DecodedTraces {
     }
 
     /** The spans that a block has of a trace; null if they are not cached. */
-    SpanColumns get(BlockMeta block, TraceId trace) {
+    SpanPages get(BlockMeta block, TraceId trace) {
         return spans.getIfPresent(new Key(block, trace));
     }
 
-    void put(BlockMeta block, TraceId trace, SpanColumns columns) {
+    void put(BlockMeta block, TraceId trace, SpanPages pages) {
+        SpanColumns columns = pages.columns();
         long first = -1;
         long last = 0;
         for (int s = 0; s < columns.spanCount; s++) {
@@ -80,7 +82,7 @@ final class DecodedTraces {
         }
         Key key = new Key(block, trace);
         starts.put(key, new Starts(first, last));
-        spans.put(key, columns);
+        spans.put(key, pages);
     }
 
     /** When the spans that a block has of a trace start, if they were cached recently. */

@@ -9,7 +9,6 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
@@ -174,7 +173,7 @@ final class FragmentsRun {
                                 ? MAX_SPANS + 1
                                 : tables.stream().mapToLong(TraceTable::spanCount).sum();
                 if (spans > MAX_SPANS) {
-                    return tooMany();
+                    return Answer.Spans.TOO_MANY;
                 }
                 for (SpanTable table : inMemory(part, tables)) {
                     TracesData some =
@@ -182,7 +181,7 @@ final class FragmentsRun {
                                     table.columns(), table.layout().spans, 0, table.spanCount());
                     bytes += some.getSerializedSize();
                     if (bytes > Math.min(MAX_BYTES, answerBytes())) {
-                        return tooMany();
+                        return Answer.Spans.TOO_MANY;
                     }
                     all.mergeFrom(some);
                     job.hold(Answer.Spans.memoryBytes(bytes));
@@ -209,11 +208,6 @@ final class FragmentsRun {
             }
         }
         return whole;
-    }
-
-    private static Answer.Spans tooMany() {
-        return new Answer.Spans(
-                TracesData.getDefaultInstance(), Optional.of(TraceCombiner.BEGINNING), false);
     }
 
     /** Wraps an answer together with the read errors of this job. */

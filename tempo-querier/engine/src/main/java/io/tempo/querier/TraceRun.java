@@ -4,11 +4,10 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.TraceCombiner;
-import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -17,7 +16,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.SpanPage;
+import io.tempo.querier.job.SpanPages;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceLocation;
 import io.tempo.querier.job.TraceOutline;
@@ -41,11 +40,12 @@ final class TraceRun {
     private final DecodedTraces decoded;
     private final List<TraceLocation> places = new ArrayList<>();
     private final TraceCombiner spans;
+    private final TraceBatch batch;
     private final TraceOutline outline = new TraceOutline();
     private final ReadErrors unreadable = new ReadErrors();
     private boolean isFiltered;
 
-    /** Where spans begin that were left out of a source's {@link SpanPage}. */
+    /** Where spans begin that were left out of a source's {@linkplain SpanPages page}. */
     private final List<Span> skipped = new ArrayList<>();
 
     /** A block that is known to have spans for this page or a later one. */
@@ -71,14 +71,23 @@ final class TraceRun {
         this.job = job;
         this.spans =
                 switch (task) {
-                    case Task.FindTraces _, Task.ReadOutline _ -> new TraceCombiner(0);
+                    case Task.FindTraces _, Task.ReadOutline _, Task.ReadTraces _ -> new TraceCombiner(0);
                     case Task.ReadTrace read -> new TraceCombiner(maxBytes(read), read.begin());
                 };
+        this.batch =
+                task instanceof Task.ReadTraces read
+                        ? new TraceBatch(read.ids(), Math.min(read.maxBytes(), forSpans(job.maxAnswerBytes())))
+                        : new TraceBatch(TraceIds.NONE, 0);
     }
 
     private long maxBytes(Task.ReadTrace read) {
         long ofMessage = forSpans(job.maxAnswerBytes());
         return read.maxBytes() > 0 ? Math.min(read.maxBytes(), ofMessage) : ofMessage;
+    }
+
+    /** With room for resources and scopes, the combiner seldom has to cut a page again. */
+    private long pageBytes(Task.ReadTrace read) {
+        return maxBytes(read) - maxBytes(read) / 16;
     }
 
     /** The position of the oldest span that is not in the answer. */
@@ -99,6 +108,7 @@ final class TraceRun {
                     case Task.FindTraces find -> find.ids();
                     case Task.ReadTrace read -> List.of(read.id());
                     case Task.ReadOutline read -> List.of(read.id());
+                    case Task.ReadTraces read -> read.ids().stream().toList();
                 };
         BlockLookups.Found found = new BlockLookups(store).find(blocks, ids, job);
         if (task instanceof Task.FindTraces) {
@@ -110,7 +120,7 @@ final class TraceRun {
 
     void visit(RecentPart part) {
         switch (part.readable()) {
-            case LivePart live -> look(live.blockId(), live::contains, live::find);
+            case LivePart live -> read(live);
             case BlockPart block -> visit(block.store(), block.meta());
         }
     }
@@ -141,12 +151,27 @@ final class TraceRun {
         }
     }
 
+    private void read(LivePart live) {
+        read(() -> {
+            switch (task) {
+                case Task.FindTraces find -> locate(find, live.blockId(), live::contains);
+                case Task.ReadTraces _ -> batch.read(live);
+                case Task.ReadOutline read -> add(live.find(read.id()), read);
+                case Task.ReadTrace read -> add(pages(live.find(read.id()), read), read);
+            }
+        });
+    }
+
+    /** The bloom filter alone says no for most blocks, and needs no footer. */
     private void read(BlockStore store, BlockMeta meta) {
-        // The bloom filter alone says no for most blocks, and needs no footer.
-        look(
-                meta.blockId(),
-                id -> store.mayContain(meta, id) && store.open(meta).contains(id),
-                id -> store.mayContain(meta, id) ? spans(store.open(meta), id) : null);
+        read(() -> {
+            switch (task) {
+                case Task.FindTraces find -> locate(find, meta.blockId(), id -> store.mayContain(meta, id) && store.open(meta).contains(id));
+                case Task.ReadTraces _ -> batch.read(store, meta, job);
+                case Task.ReadOutline read -> add(store.mayContain(meta, read.id()) ? spans(store.open(meta), read) : null, read);
+                case Task.ReadTrace read -> add(store.mayContain(meta, read.id()) ? pages(store.open(meta), read) : null, read);
+            }
+        });
     }
 
     private JobResult result() {
@@ -154,6 +179,7 @@ final class TraceRun {
                 switch (task) {
                     case Task.FindTraces find -> new Answer.Places(places);
                     case Task.ReadTrace read -> new Answer.Spans(spans.part(), next(), isFiltered);
+                    case Task.ReadTraces _ -> batch.answer();
                     case Task.ReadOutline read -> {
                         outline.arrange(Integer.MAX_VALUE);
                         yield outline.from(
@@ -164,30 +190,23 @@ final class TraceRun {
         return new JobResult(answer, unreadable.work(new SearchStats(), 0, began));
     }
 
-    /** Asks a source about a trace. */
+    /** Reads one source. */
     @FunctionalInterface
-    private interface Look<T> {
-        T at(TraceId id) throws IOException;
+    private interface SourceRead {
+        void run() throws IOException;
     }
 
-    /** Asks one source, whose {@code part} is null for a trace that it does not have. */
-    private void look(UUID block, Look<Boolean> contains, Look<SpanColumns> part) {
+    /** Tells whether a source has a trace. */
+    @FunctionalInterface
+    private interface Contains {
+        boolean test(TraceId id) throws IOException;
+    }
+
+    private void read(SourceRead source) {
         try {
             job.begin(MemoryCategory.LOOKUP, 0);
-            switch (task) {
-                case Task.FindTraces find -> {
-                    for (TraceId id : find.ids()) {
-                        if (contains.at(id)) {
-                            places.add(new TraceLocation(id, block));
-                        }
-                    }
-                }
-                case Task.ReadTrace read ->
-                        Optional.ofNullable(part.at(read.id())).ifPresent(own -> add(own, read));
-                case Task.ReadOutline read ->
-                        Optional.ofNullable(part.at(read.id())).ifPresent(own -> add(own, read));
-            }
-            job.hold(Answer.Spans.memoryBytes(spans.bytes()) + outline.memoryBytes());
+            source.run();
+            job.hold(Answer.Spans.memoryBytes(spans.bytes() + batch.bytes()) + outline.memoryBytes());
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
         } finally {
@@ -195,39 +214,52 @@ final class TraceRun {
         }
     }
 
-    private void add(SpanColumns part, Task.ReadTrace read) {
-        TraceLayout layout = TraceLayout.of(part);
-        int[] wanted = read.filter().toRead(part, layout, job::isCancelled);
-        isFiltered |= wanted.length < layout.spanCount;
-        SpanPage page = SpanPage.of(part, wanted, read.begin(), next(), maxBytes(read));
-        page.next().ifPresent(skipped::add);
-        wanted = page.spans();
-        if (wanted.length > 0) {
-            spans.add(TraceEncoder.toTrace(part, wanted, 0, wanted.length));
-        }
-    }
-
-    private void add(SpanColumns part, Task.ReadOutline read) {
-        outline.add(part, read.filter().matches(part, job::isCancelled));
-    }
-
-    private SpanColumns spans(BlockReader reader, TraceId id) throws IOException {
-        // An outline needs attributes only for a filter, which may ask for any.
-        if (task instanceof Task.ReadOutline read && read.filter() == SpanFilter.ALL) {
-            return reader.findBareTrace(id, job);
-        }
-        SpanColumns found = decoded.get(reader.meta(), id);
-        if (found == null) {
-            found = reader.findTrace(id, job);
-            if (found != null && task instanceof Task.ReadTrace read && isPaged(read, found)) {
-                decoded.put(reader.meta(), id, found);
+    private void locate(Task.FindTraces find, UUID block, Contains contains) throws IOException {
+        for (TraceId id : find.ids()) {
+            if (contains.test(id)) {
+                places.add(new TraceLocation(id, block));
             }
         }
-        return found;
     }
 
-    private boolean isPaged(Task.ReadTrace read, SpanColumns found) {
-        return !read.begin().equals(TraceCombiner.BEGINNING)
-                || SpanPage.exceeds(found, maxBytes(read));
+    /** Here and below, a fragment is null if its source does not have the trace. */
+    private void add(SpanPages fragment, Task.ReadTrace read) {
+        if (fragment != null) {
+            isFiltered |= fragment.isFiltered();
+            SpanPages.Page page = fragment.from(read.begin(), next(), pageBytes(read));
+            page.next().ifPresent(skipped::add);
+            spans.add(page.spans());
+        }
+    }
+
+    private void add(SpanColumns fragment, Task.ReadOutline read) {
+        if (fragment != null) {
+            outline.add(fragment, read.filter().matches(fragment, job::isCancelled));
+        }
+    }
+
+    private SpanColumns spans(BlockReader reader, Task.ReadOutline read) throws IOException {
+        // An outline needs attributes only for a filter, which may ask for any.
+        if (read.filter() == SpanFilter.ALL) {
+            return reader.findBareTrace(read.id(), job);
+        }
+        SpanPages cached = decoded.get(reader.meta(), read.id());
+        return cached != null ? cached.columns() : reader.findTrace(read.id(), job);
+    }
+
+    private SpanPages pages(BlockReader reader, Task.ReadTrace read) throws IOException {
+        SpanPages cached = decoded.get(reader.meta(), read.id());
+        if (cached != null && cached.filter().text().equals(read.filter().text())) {
+            return cached;
+        }
+        SpanPages pages = pages(cached != null ? cached.columns() : reader.findTrace(read.id(), job), read);
+        if (pages != null && (!read.begin().equals(TraceCombiner.BEGINNING) || pages.bytes() > pageBytes(read))) {
+            decoded.put(reader.meta(), read.id(), pages);
+        }
+        return pages;
+    }
+
+    private SpanPages pages(SpanColumns fragment, Task.ReadTrace read) {
+        return fragment == null ? null : new SpanPages(fragment, read.filter(), job::isCancelled);
     }
 }

@@ -6,7 +6,6 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
@@ -18,6 +17,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.SpanPages;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.AfterEach;
@@ -68,7 +68,7 @@ final class TraceRunTest {
     @Test
     void allPagesShareOneDecoding() {
         Answer.Spans page = read(TraceCombiner.BEGINNING, 50_000);
-        SpanColumns decoded = scheduler.traces().get(blocks.getFirst(), TRACE);
+        SpanPages decoded = scheduler.traces().get(blocks.getFirst(), TRACE);
         TracesData.Builder whole = page.spans().toBuilder();
         while (page.next().isPresent()) {
             assertThat(scheduler.traces().get(blocks.getFirst(), TRACE))

@@ -124,6 +124,7 @@ public final class QueryApi implements AutoCloseable {
                 Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
+        add(server, api + "/v2/traces/batch", new TraceBatchApi(context, traces)::batch);
         HttpService ofSent = handler.service(causes::ofSent);
         server.service(api + "/v2/traces/cause", new OwnLengthLimit(Access.READ.apply(ofSent)));
         add(server, api + "/v2/traces/{traceID}", traces::v2);

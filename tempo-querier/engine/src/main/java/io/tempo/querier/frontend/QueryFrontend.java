@@ -5,6 +5,7 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.QueryMemory;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
@@ -26,6 +27,7 @@ import io.tempo.querier.sources.SourceOpener;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -167,6 +169,11 @@ public final class QueryFrontend {
     public Optional<TracesData> copyTrace(QueryContext query, TraceQuery trace)
             throws InterruptedException {
         return answer(query, session -> traces.copy(session, trace));
+    }
+
+    /** Several whole traces, as {@link TraceLookup#findAll}. */
+    public Optional<List<TracesData>> findTraces(QueryContext query, TraceIds ids, long maxTraceBytes) throws InterruptedException {
+        return answer(query, session -> traces.findAll(session, ids, maxTraceBytes));
     }
 
     /** The outline of a trace, as {@link TraceLookup#outline}. */

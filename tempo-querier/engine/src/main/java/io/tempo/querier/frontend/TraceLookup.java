@@ -1,16 +1,18 @@
 package io.tempo.querier.frontend;
 
+import static java.util.stream.Collectors.groupingBy;
+
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.TraceCombiner;
-import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.CompactedBlock;
@@ -20,8 +22,9 @@ import io.tempo.core.storage.pins.PinStore;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.SpanPage;
+import io.tempo.querier.job.SpanPages;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.sources.Sources;
@@ -35,8 +38,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -107,20 +113,65 @@ public final class TraceLookup {
     }
 
     /**
+     * Several whole traces from all stored time, by ascending id. Unknown ids are left out.
+     *
+     * @param maxTraceBytes the encoded size that one trace may have; 0 for no limit
+     * @return empty if a trace is larger than that, or if all do not fit into one answer
+     */
+    Optional<List<TracesData>> findAll(QuerySession session, TraceIds ids, long maxTraceBytes) throws InterruptedException {
+        long wholeBytes = maxWholeBytes(session.maxBytes());
+        SortedMap<TraceId, TraceCombiner> traces = new TreeMap<>();
+        AtomicLong bytes = new AtomicLong();
+        Consumer<TracesData> add =
+                fragments -> {
+                    if (bytes.addAndGet(fragments.getSerializedSize()) <= wholeBytes) {
+                        session.hold(Answer.Spans.memoryBytes(bytes.get()));
+                        fragments.getResourceSpansList().stream()
+                                .collect(groupingBy(resource -> Positions.id(resource.getScopeSpans(0).getSpans(0).getTraceId())))
+                                .forEach((id, resources) ->
+                                        traces.computeIfAbsent(id, _ -> new TraceCombiner(0, maxTraceBytes, TraceCombiner.BEGINNING))
+                                                .add(TracesData.newBuilder().addAllResourceSpans(resources).build()));
+                    }
+                };
+        TraceQuery everywhere = new TraceQuery(ids.get(0), TraceQuery.Where.WITH_PINS, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        for (int i = 0; i < ids.size() && bytes.get() <= wholeBytes; i++) {
+            readPins(
+                    session,
+                    everywhere.where(),
+                    ids.get(i),
+                    pinned -> session.hold(Answer.Spans.memoryBytes(Math.min(wholeBytes, bytes.get() + pinned))),
+                    columns -> add.accept(new SpanPages(columns, SpanFilter.ALL, () -> false).all()));
+        }
+        List<TraceShard> shards = shards(session, everywhere, ids.stream().toList());
+        long jobBytes = Math.max(MIN_ANSWER_BYTES, maxAnswerBytes(session, shards.size()));
+        Task.ReadTraces task = new Task.ReadTraces(ids, jobBytes);
+        session.runInOrder(
+                shards.stream().map(shard -> shard.job(task)).toList(),
+                (_, result) -> {
+                    Answer.Spans found = task.answerOf(result);
+                    found.next().ifPresent(_ -> bytes.set(wholeBytes + 1));
+                    add.accept(found.spans());
+                });
+        return bytes.get() > wholeBytes || traces.values().stream().anyMatch(TraceCombiner::partial)
+                ? Optional.empty()
+                : Optional.of(traces.values().stream().map(TraceCombiner::result).toList());
+    }
+
+    /**
      * Reads the pins of a trace, one at a time, and notes those that cannot be read. They come as
      * columns, since each page reads them whole, and objects would take many times the memory.
      *
      * @param hold told the size of each before it is read; may refuse
      */
     private void readPins(
-            QuerySession session, TraceQuery query, LongConsumer hold, Consumer<SpanColumns> each) {
-        if (query.where() != TraceQuery.Where.WITH_PINS) {
+            QuerySession session, TraceQuery.Where where, TraceId id, LongConsumer hold, Consumer<SpanColumns> each) {
+        if (where != TraceQuery.Where.WITH_PINS) {
             return;
         }
         for (TenantId tenant : session.query().tenants()) {
             List<Pin> found = List.of();
             try {
-                found = pins.find(tenant, query.id());
+                found = pins.find(tenant, id);
             } catch (IOException e) {
                 session.lacks("the trace's pins cannot be listed: " + FileFailure.describe(e));
             }
@@ -145,16 +196,20 @@ public final class TraceLookup {
     }
 
     /** Where the query says that the trace may be. */
-    private List<TraceShard> shards(QuerySession session, TraceQuery query)
-            throws InterruptedException {
+    private List<TraceShard> shards(QuerySession session, TraceQuery query) throws InterruptedException {
+        return shards(session, query, List.of(query.id()));
+    }
+
+    /** The same for other traces than the query's own. */
+    private List<TraceShard> shards(QuerySession session, TraceQuery query, List<TraceId> ids) throws InterruptedException {
         List<Sources> places = new ArrayList<>();
         for (Sources all : session.sources()) {
             places.add(
                     switch (query.where()) {
-                        case WITH_PINS, EVERYWHERE -> all.withBlocks(blocks(session, all, query));
+                        case WITH_PINS, EVERYWHERE -> all.withBlocks(blocks(session, all, query, ids));
                         case RECENT_ONLY -> all.onlyRecent(all.recent());
                         case BLOCKS_ONLY ->
-                                all.only(localBlocks(all), List.of(), blocks(session, all, query));
+                                all.only(localBlocks(all), List.of(), blocks(session, all, query, ids));
                     });
         }
         return TraceShard.of(places, session.config());
@@ -183,7 +238,8 @@ public final class TraceLookup {
         TraceOutline outline = new TraceOutline();
         readPins(
                 session,
-                query,
+                query.where(),
+                query.id(),
                 bytes ->
                         session.hold(Math.min(Answer.Spans.memoryBytes(bytes), session.maxBytes())),
                 columns -> outline.add(columns, filter.matches(columns, () -> false)));
@@ -233,26 +289,16 @@ public final class TraceLookup {
         AtomicBoolean isFiltered = new AtomicBoolean();
         readPins(
                 session,
-                query,
+                query.where(),
+                query.id(),
                 hold,
                 columns -> {
-                    TraceLayout layout = TraceLayout.of(columns);
-                    int[] wanted = filter.toRead(columns, layout, () -> false);
-                    isFiltered.compareAndSet(false, wanted.length < layout.spanCount);
+                    SpanPages pages = new SpanPages(columns, filter, () -> false);
+                    isFiltered.compareAndSet(false, pages.isFiltered());
                     Optional<Span> next = Optional.of(query.begin());
                     while (next.isPresent() && combiner.takesFrom(next.get())) {
-                        SpanPage page =
-                                SpanPage.of(
-                                        columns,
-                                        wanted,
-                                        next.get(),
-                                        combiner.end(),
-                                        Math.max(MIN_ANSWER_BYTES, maxBytes));
-                        if (page.spans().length > 0) {
-                            combiner.add(
-                                    TraceEncoder.toTrace(
-                                            columns, page.spans(), 0, page.spans().length));
-                        }
+                        SpanPages.Page page = pages.from(next.get(), combiner.end(), Math.max(MIN_ANSWER_BYTES, maxBytes));
+                        combiner.add(page.spans());
                         next = page.next();
                     }
                     hold.accept(combiner.bytes());
@@ -297,7 +343,7 @@ public final class TraceLookup {
     }
 
     /** The stored blocks that may have the trace, also those that were compacted lately. */
-    private List<BlockMeta> blocks(QuerySession session, Sources sources, TraceQuery query)
+    private List<BlockMeta> blocks(QuerySession session, Sources sources, TraceQuery query, List<TraceId> ids)
             throws InterruptedException {
         Map<UUID, BlockMeta> byId = new LinkedHashMap<>();
         sources.blocks().forEach(meta -> byId.put(meta.blockId(), meta));
@@ -319,11 +365,11 @@ public final class TraceLookup {
         }
         byId.values().removeIf(meta -> !meta.overlaps(query.startNanos(), query.endNanos()));
         if (query.usesIndex()) {
-            byId.values().removeIf(meta -> !meta.hashRange().contains(query.id()));
+            byId.values().removeIf(meta -> ids.stream().noneMatch(meta.hashRange()::contains));
         }
         List<BlockMeta> blocks = List.copyOf(byId.values());
         return query.usesIndex()
-                ? session.selector().withTraces(blocks, List.of(query.id()))
+                ? session.selector().withTraces(blocks, ids)
                 : blocks;
     }
 }

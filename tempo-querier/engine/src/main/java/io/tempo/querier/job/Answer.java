@@ -9,6 +9,7 @@ import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
@@ -156,6 +157,9 @@ public sealed interface Answer {
      * @param isFiltered whether there are others, which were not wanted
      */
     record Spans(TracesData spans, Optional<Span> next, boolean isFiltered) implements Answer {
+
+        /** The answer to a task that wants all spans or none, if they do not fit. */
+        public static final Spans TOO_MANY = new Spans(TracesData.getDefaultInstance(), Optional.of(TraceCombiner.BEGINNING), false);
 
         /** What the objects of a decoded trace take, about, for a byte of its encoded form. */
         private static final long FACTOR = 4;

@@ -41,7 +41,7 @@ public record JobResult(
                     case JoinTask task -> new Answer.Joined(task.query().begin().finish());
                     case IndexTask<?> task -> throw new IllegalArgumentException("an index job reads no recent data");
                     case Task.FindTraces task -> new Answer.Places(List.of());
-                    case Task.ReadTrace task ->
+                    case Task.ReadTrace _, Task.ReadTraces _ ->
                             new Answer.Spans(
                                     TracesData.getDefaultInstance(), Optional.empty(), false);
                     case Task.ReadOutline task ->

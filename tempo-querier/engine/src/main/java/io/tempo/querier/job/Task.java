@@ -115,6 +115,15 @@ public sealed interface Task<A extends Answer>
             implements OfTraces<Answer.Spans> {}
 
     /**
+     * Reads all spans of several traces, so that each Parquet page is decompressed once. Each
+     * resource of the answer has spans of one trace. If the spans are too many, the answer has none,
+     * and a {@code next}.
+     *
+     * @param maxBytes how large the spans may be together, encoded
+     */
+    record ReadTraces(TraceIds ids, long maxBytes) implements OfTraces<Answer.Spans> {}
+
+    /**
      * Reads the outline of a trace, the oldest spans first, in as many answers as it takes.
      *
      * @param filter which spans are wanted

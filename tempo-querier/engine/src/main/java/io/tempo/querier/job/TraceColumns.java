@@ -56,7 +56,8 @@ public final class TraceColumns {
         return result.build();
     }
 
-    private static TraceDetails detailsOf(SpanTable table) {
+    /** As {@link #detailsOf(byte[])}, for a trace that is in a table. */
+    public static TraceDetails detailsOf(SpanTable table) {
         return table.traceCount() == 0
                 ? TraceDetails.NONE
                 : TraceDetails.of(table, 0, DetailsHint.CAUSE);

@@ -11,6 +11,7 @@ import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.PartitionMessage;
 import io.tempo.core.jobs.ReadOutlineMessage;
 import io.tempo.core.jobs.ReadTraceMessage;
+import io.tempo.core.jobs.ReadTracesMessage;
 import io.tempo.core.jobs.SearchMessage;
 import io.tempo.core.jobs.SeriesMessage;
 import io.tempo.core.jobs.SplitMessage;
@@ -83,6 +84,8 @@ final class JobCodec {
                                     .setFilter(task.filter().text())
                                     .setBegin(task.begin().toByteString())
                                     .setMaxBytes(task.maxBytes()));
+            case Task.ReadTraces task ->
+                    message.setReadTraces(ReadTracesMessage.newBuilder().setIds(SplitCodec.bytes(task.ids())).setMaxBytes(task.maxBytes()));
             case Task.ReadOutline task ->
                     message.setOutline(
                             ReadOutlineMessage.newBuilder()
@@ -263,6 +266,7 @@ final class JobCodec {
                             ofTrace(message.getRead().getFilter()),
                             span(message.getRead().getBegin()),
                             message.getRead().getMaxBytes());
+            case READ_TRACES -> new Task.ReadTraces(SplitCodec.ids(message.getReadTraces().getIds()), message.getReadTraces().getMaxBytes());
             case OUTLINE -> {
                 ReadOutlineMessage outline = message.getOutline();
                 yield new Task.ReadOutline(
