@@ -17,6 +17,7 @@ import java.io.IOException;
             Duet.class,
             Footprint.class,
             IngestCost.class,
+            CommandCosts.class,
             RetentionBenchmark.class,
             ClusterBenchmark.class,
             Soak.class

@@ -121,6 +121,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         return create(program, folder, "", LOCAL_STORAGE, false, Cuts.DEFAULT, freePorts());
     }
 
+    /** A patient server without the metrics-generator, whose tenants can store their own limits. */
+    static ServerSetup withStoredOverrides(List<String> program, Path folder) throws IOException {
+        // The indented line continues the last block, which is "overrides".
+        String more = "  user_configurable_overrides: {enabled: true}\n" + LOCAL_STORAGE;
+        return create(program, folder, "", more, true, Cuts.DEFAULT, freePorts());
+    }
+
     /**
      * Likewise, with a bucket as storage and without the metrics-generator.
      *

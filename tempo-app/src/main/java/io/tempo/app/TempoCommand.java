@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.blocks.BlocksCommand;
 import io.tempo.app.config.ConfigCommand;
+import io.tempo.app.export.AnalyseCommand;
 import io.tempo.app.export.ExportCommand;
 import io.tempo.app.export.ImportCommand;
 import io.tempo.app.loadgen.LoadGenCommand;
@@ -42,6 +43,7 @@ final class TempoCommand implements Callable<Integer> {
                     RedactCommand.class,
                     ExportCommand.class,
                     ImportCommand.class,
+                    AnalyseCommand.class,
                     TokenCommand.class,
                     ConfigCommand.class,
                     LoadGenCommand.class);

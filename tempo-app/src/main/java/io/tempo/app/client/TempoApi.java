@@ -1,7 +1,12 @@
 package io.tempo.app.client;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.CharMatcher;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -13,9 +18,11 @@ import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.Caveats;
 import io.tempo.querier.api.response.TraceBody;
 
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -24,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -37,6 +45,9 @@ public final class TempoApi implements AutoCloseable {
 
     private static final int LONGEST_MESSAGE = 2000;
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+    /** A response is in memory several times: as it arrives, in one piece, and decoded. */
+    private static final long MAX_RESPONSE_BYTES = Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 8);
 
     private static final Duration SLOW = Duration.ofSeconds(3);
     private static final String NO_QUERIER = "no querier is connected";
@@ -92,16 +103,7 @@ public final class TempoApi implements AutoCloseable {
          * @param body the result of {@link #json}
          */
         public Caveats caveats(JsonNode body) {
-            String rest = body.path("message").asText();
-            for (String known : announced.messages()) {
-                rest = rest.replace(TraceBody.UNREADABLE + known, "").replace(known, "");
-            }
-            rest = CharMatcher.anyOf("; ").trimFrom(rest);
-            Caveats all = announced;
-            if (!rest.isEmpty()) {
-                boolean isUnread = rest.contains(TraceBody.UNREADABLE);
-                all = all.plus(isUnread ? Caveats.partial(rest) : Caveats.limited(rest));
-            }
+            Caveats all = withMessage(announced, body.path("message").asText());
             for (JsonNode warning : body.path("warnings")) {
                 all = all.plus(Caveats.limited(warning.asText()));
             }
@@ -114,6 +116,10 @@ public final class TempoApi implements AutoCloseable {
          * @throws CommandFailedException if it is not a JSON object
          */
         public JsonNode json() throws CommandFailedException {
+            // A tree takes about ten times the memory of its text.
+            if (text.length() > MAX_RESPONSE_BYTES / 2) {
+                throw TooLargeException.forHeap("the response");
+            }
             try {
                 JsonNode json = Json.MAPPER.readTree(text);
                 if (json.isObject()) {
@@ -125,6 +131,51 @@ public final class TempoApi implements AutoCloseable {
             throw new CommandFailedException(
                     address + " did not answer with a JSON object: is it a Tempo server?");
         }
+
+        /**
+         * The body as a record. Fields that the record lacks are skipped, and those that the body
+         * lacks are empty lists, null, 0 or false.
+         *
+         * @throws CommandFailedException if it has another form
+         */
+        public <T extends Record> T as(Class<T> type) throws CommandFailedException {
+            try {
+                T body = Records.MAPPER.readValue(text, type);
+                if (body != null) {
+                    return body;
+                }
+            } catch (JsonProcessingException otherForm) {
+                // Reported below.
+            }
+            throw new CommandFailedException(address + " did not answer with the expected JSON: is it a Tempo server?");
+        }
+    }
+
+    /** As {@link Answer#as}, for a part of a body that this release or the previous one has sent. */
+    public static <T extends Record> T bind(JsonNode part, Class<T> type) {
+        return Records.MAPPER.convertValue(part, type);
+    }
+
+    /** Commands that bind no record do not pay for the start of this mapper. */
+    private static final class Records {
+        static final JsonMapper MAPPER =
+                JsonMapper.builder()
+                        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                        .withConfigOverride(List.class, list -> list.setSetterInfo(JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)))
+                        .build();
+    }
+
+    /** What the headers of a response say that it lacks, and what the message in its body adds. */
+    public static Caveats withMessage(Caveats announced, String message) {
+        String rest = message;
+        for (String known : announced.messages()) {
+            rest = rest.replace(TraceBody.UNREADABLE + known, "").replace(known, "");
+        }
+        rest = CharMatcher.anyOf("; ").trimFrom(rest);
+        if (rest.isEmpty()) {
+            return announced;
+        }
+        return announced.plus(rest.contains(TraceBody.UNREADABLE) ? Caveats.partial(rest) : Caveats.limited(rest));
     }
 
     /**
@@ -137,12 +188,33 @@ public final class TempoApi implements AutoCloseable {
     }
 
     /**
-     * As {@link #get}, but returns the response as an encoded protobuf message.
+     * Looks up a trace with a request to {@code /api/v2/traces/{id}}.
      *
      * @throws CommandFailedException as {@link #get}
      */
-    public byte[] getProtobuf(ApiRequest request) throws CommandFailedException {
-        return send(prototype.copy().setHeader("Accept", "application/protobuf"), request).body();
+    public ServedTraces trace(ApiRequest request) throws CommandFailedException {
+        return traces(prototype.copy(), request);
+    }
+
+    /**
+     * Looks up several traces in one request, with their log records as spans.
+     *
+     * @throws TooLargeException if they do not fit into one response
+     * @throws CommandFailedException as {@link #get}; also from a server that lacks this route
+     */
+    public ServedTraces traces(List<TraceId> ids) throws CommandFailedException {
+        ObjectNode body = Json.MAPPER.createObjectNode();
+        ids.forEach(id -> body.withArrayProperty("traceIds").add(id.toHex()));
+        return traces(posting(body.toString()), new ApiRequest("api", "v2", "traces", "batch").with("log_records", "spans"));
+    }
+
+    private ServedTraces traces(HttpRequest.Builder builder, ApiRequest request) throws CommandFailedException {
+        HttpResponse<byte[]> response = send(builder.setHeader("Accept", "application/protobuf"), request);
+        try {
+            return ServedTraces.of(response.body(), caveats(response));
+        } catch (IOException e) {
+            throw new CommandFailedException(base + " did not answer with a trace in protobuf: is it a Tempo server?", e);
+        }
     }
 
     /**
@@ -151,13 +223,11 @@ public final class TempoApi implements AutoCloseable {
      * @throws CommandFailedException as {@link #get}
      */
     public Answer post(ApiRequest request, String json) throws CommandFailedException {
-        return answer(
-                send(
-                        prototype
-                                .copy()
-                                .header("Content-Type", "application/json")
-                                .POST(HttpRequest.BodyPublishers.ofString(json)),
-                        request));
+        return answer(send(posting(json), request));
+    }
+
+    private HttpRequest.Builder posting(String json) {
+        return prototype.copy().header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(json));
     }
 
     /**
@@ -284,6 +354,9 @@ public final class TempoApi implements AutoCloseable {
         if (response.statusCode() == 429 || response.statusCode() / 100 == 5) {
             throw new UnavailableException(refusal(response));
         }
+        if (response.statusCode() == 422) {
+            throw new TooLargeException(refusal(response));
+        }
         if (response.statusCode() == 404 && caveats(response).isPartial()) {
             throw new CommandFailedException(
                     "%s (not all data could be read: %s)"
@@ -305,7 +378,7 @@ public final class TempoApi implements AutoCloseable {
             throws CommandFailedException {
         long began = System.nanoTime();
         CompletableFuture<HttpResponse<byte[]>> pending =
-                client.sendAsync(sent, HttpResponse.BodyHandlers.ofByteArray());
+                client.sendAsync(sent, HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
         HttpResponse<byte[]> response;
         try {
             if (isQuery) {
@@ -317,6 +390,10 @@ public final class TempoApi implements AutoCloseable {
             throw new UnavailableException(
                     base + " did not respond within " + GoDuration.format(most));
         } catch (ExecutionException e) {
+            // The JDK has no type of its own for this failure.
+            if (why(e.getCause()).startsWith("body exceeds capacity")) {
+                throw TooLargeException.forHeap("the response");
+            }
             throw new UnavailableException(
                     "request to " + base + " failed: " + why(e.getCause()));
         } catch (InterruptedException e) {

@@ -1,6 +1,5 @@
 package io.tempo.app.export;
 
-import com.google.common.base.Joiner;
 import com.google.common.collect.Range;
 
 import io.tempo.app.blocks.Storage;
@@ -19,7 +18,6 @@ import io.tempo.app.terminal.StandardOutput;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
@@ -205,7 +203,8 @@ public final class ExportCommand implements Callable<Integer> {
         if (selection.contains(LastRequest.NAME)) {
             throw wrong("'last' needs a server, since storage lacks the newest traces");
         }
-        StoredTraces stored = new StoredTraces(opened, tenant(opened), notices);
+        StoredTraces stored =
+                StoredTraces.of(opened, Storage.tenant(connection.tenant(), spec), notices);
         if (text.isEmpty()) {
             selection.forEach(id -> ids.add(TraceId.fromHex(id)));
             return stored.withIds(ids);
@@ -238,18 +237,6 @@ public final class ExportCommand implements Callable<Integer> {
         } catch (TraceQlException e) {
             throw new CommandFailedException("invalid query: " + Cells.clean(e.getMessage()), e);
         }
-    }
-
-    /** The tenant that was named, or the only one. */
-    private TenantId tenant(Storage opened) throws IOException, CommandFailedException {
-        List<TenantId> tenants = opened.tenants(Storage.tenant(connection.tenant(), spec));
-        if (tenants.size() != 1) {
-            throw new CommandFailedException(
-                    tenants.isEmpty()
-                            ? opened.empty()
-                            : "choose a tenant with --tenant: " + Joiner.on(", ").join(tenants));
-        }
-        return tenants.getFirst();
     }
 
     /** Writes the export, says what became of it, and returns the exit code. */

@@ -1,19 +1,15 @@
 package io.tempo.app.export;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-
-import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.ServedTraces;
 import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TooLargeException;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Notices;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.TruncationMarks;
-import io.tempo.core.tempopb.PartialStatus;
-import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.api.response.TraceBody;
 
 import java.io.IOException;
@@ -21,17 +17,30 @@ import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Fetches traces from a running server by their IDs, in all stored time. Skips unknown IDs. */
+/**
+ * Fetches traces from a running server by their IDs, in all stored time. Skips unknown IDs.
+ *
+ * <p>It asks for batches, so that the server decompresses a Parquet page once for all its traces.
+ * If a batch fails or is incomplete, its traces are fetched one by one. That works with Tempo and
+ * with any size of trace, and tells which traces lack spans.
+ */
 final class ServerTracesById implements ExportSource {
 
-    /** Traces that are fetched concurrently. */
+    /** Traces that are fetched concurrently, if they come one by one. */
     private static final int REQUESTS = 4;
+
+    private static final int FIRST_BATCH = 128;
+    private static final int MAX_BATCH = 1000;
+
+    /** The next batch is twice as large after a response of up to this size. */
+    private static final int SMALL_RESPONSE_BYTES = 1 << 20;
 
     private final TempoApi api;
     private final Collection<TraceId> ids;
@@ -45,10 +54,40 @@ final class ServerTracesById implements ExportSource {
 
     @Override
     public void read(TraceOutput output) throws IOException, CommandFailedException {
+        // Blocks are sorted by ID, so neighbours share their pages.
+        List<TraceId> rest = ids.stream().sorted().toList();
+        int size = FIRST_BATCH;
+        while (!rest.isEmpty()) {
+            List<TraceId> batch = rest.subList(0, Math.min(size, rest.size()));
+            Optional<ServedTraces> served = Optional.empty();
+            try {
+                if (batch.size() > 1) {
+                    served = Optional.of(api.traces(batch)).filter(traces -> !traces.isPartial());
+                }
+            } catch (TooLargeException e) {
+                size = batch.size() / 2;
+                continue;
+            } catch (CommandFailedException e) {
+                // If that is not specific to batches, the first single lookup reports it.
+            }
+            if (served.isPresent()) {
+                write(served.get().columns(), output);
+            } else {
+                readEach(batch, output);
+            }
+            if (served.map(ServedTraces::bytes).orElse(0) <= SMALL_RESPONSE_BYTES) {
+                size = Math.min(MAX_BATCH, 2 * size);
+            }
+            rest = rest.subList(batch.size(), rest.size());
+        }
+    }
+
+    private void readEach(List<TraceId> batch, TraceOutput output)
+            throws IOException, CommandFailedException {
         Deque<Future<Answer>> asked = new ArrayDeque<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
-                for (TraceId id : ids) {
+                for (TraceId id : batch) {
                     if (asked.size() == REQUESTS) {
                         write(asked.remove(), output);
                     }
@@ -64,17 +103,12 @@ final class ServerTracesById implements ExportSource {
     }
 
     /** An answer of the server. */
-    private record Answer(String id, TraceByIDResponse trace) {}
+    private record Answer(String id, ServedTraces trace) {}
 
-    private Answer trace(String id) throws IOException, CommandFailedException {
-        byte[] answer =
-                api.getProtobuf(
-                        new ApiRequest("api", "v2", "traces", id).with("log_records", "spans"));
-        try {
-            return new Answer(id, TraceByIDResponse.parseFrom(answer));
-        } catch (InvalidProtocolBufferException e) {
-            throw new CommandFailedException("trace " + id + " came in an unknown format", e);
-        }
+    private Answer trace(String id) throws CommandFailedException {
+        return new Answer(
+                id,
+                api.trace(new ApiRequest("api", "v2", "traces", id).with("log_records", "spans")));
     }
 
     private void write(Future<Answer> asked, TraceOutput output)
@@ -85,7 +119,6 @@ final class ServerTracesById implements ExportSource {
         } catch (ExecutionException e) {
             switch (e.getCause()) {
                 case CommandFailedException failed -> throw failed;
-                case IOException io -> throw io;
                 case Throwable other -> throw new IllegalStateException(other);
             }
         } catch (InterruptedException e) {
@@ -94,27 +127,28 @@ final class ServerTracesById implements ExportSource {
         }
         if (lacksStoredSpans(answer.trace)) {
             // Unread data is the same for most traces, and is named once.
-            String message = answer.trace.getMessage();
+            String message = answer.trace.message();
             notices.partial(
                     message.startsWith(TraceBody.UNREADABLE)
                             ? message.replace(TraceBody.UNREADABLE, "")
                             : "trace " + answer.id + " is incomplete: " + message);
         }
-        SpanColumns columns = OtlpColumnAppender.columnsOf(answer.trace.getTrace().toByteArray());
+        write(answer.trace.columns(), output);
+    }
+
+    private static void write(SpanColumns columns, TraceOutput output) throws IOException {
         output.write(columns, TraceLayout.of(columns));
     }
 
     /** The body tells, since the headers of a large trace are sent before all of it is read. */
-    private static boolean lacksStoredSpans(TraceByIDResponse response) {
-        if (response.getStatus() != PartialStatus.PARTIAL) {
-            return false;
-        }
-        TracesData trace =
-                TracesData.newBuilder()
-                        .addAllResourceSpans(response.getTrace().getResourceSpansList())
-                        .build();
-        Optional<String> truncated = new TruncationMarks().find(trace).truncatedAttributes();
-        String ofIngest = TruncationMarks.SPANS_DISCARDED + truncated.map("; "::concat).orElse("");
-        return !response.getMessage().equals(ofIngest);
+    private static boolean lacksStoredSpans(ServedTraces response) {
+        // The note on truncated attributes is always the last one.
+        return response.isPartial()
+                && !response.message().equals(TruncationMarks.SPANS_DISCARDED)
+                && !response.message()
+                        .startsWith(
+                                TruncationMarks.SPANS_DISCARDED
+                                        + "; "
+                                        + TruncationMarks.ATTRIBUTES_TRUNCATED);
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.app.export;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -32,7 +33,10 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -62,6 +66,7 @@ final class SpanCsvFile implements TraceOutput {
     private static final int MAX_CELL_LENGTH = 32_767;
 
     private static final int MAX_ATTRIBUTE_COLUMNS = 1000;
+    private static final int MAX_FORMATTED_SECONDS = 10_000;
 
     private static final List<String> HEADINGS =
             List.of(
@@ -78,8 +83,8 @@ final class SpanCsvFile implements TraceOutput {
                     "scope_name",
                     "scope_version");
 
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
+    private static final DateTimeFormatter SECOND =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.").withZone(ZoneOffset.UTC);
 
     private final OutputStream out;
     private final Notices notices;
@@ -88,6 +93,7 @@ final class SpanCsvFile implements TraceOutput {
     private final DataOutputStream batches =
             new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(waiting)));
     private long batchCount;
+    private final Map<Long, String> seconds = new HashMap<>();
 
     /** The attributes that have a column, with their scope. */
     private final SortedSet<String> keys = new TreeSet<>();
@@ -99,11 +105,18 @@ final class SpanCsvFile implements TraceOutput {
 
     @Override
     public void write(SpanColumns columns, TraceLayout layout) throws IOException {
+        BitSet resourceKeys = new BitSet();
+        BitSet spanKeys = new BitSet();
         for (int i = 0; i < layout.spanCount; i++) {
             int span = layout.spans[i];
-            addKeys("resource.", columns, columns.resourceAttributes, columns.spanResource[span]);
+            addKeys(
+                    "resource.",
+                    columns,
+                    columns.resourceAttributes,
+                    columns.spanResource[span],
+                    resourceKeys);
             if (!LoggedExceptions.isSpan(columns, span)) {
-                addKeys("span.", columns, columns.spanAttributes, span);
+                addKeys("span.", columns, columns.spanAttributes, span, spanKeys);
             }
         }
         byte[] batch = SpanTableFile.withEvents(columns, layout);
@@ -112,9 +125,11 @@ final class SpanCsvFile implements TraceOutput {
         batchCount++;
     }
 
-    private void addKeys(String scope, SpanColumns columns, AttributeColumns of, int owner) {
+    private void addKeys(
+            String scope, SpanColumns columns, AttributeColumns of, int owner, BitSet seen) {
         for (int a = of.start()[owner]; a < of.start()[owner + 1]; a++) {
-            if (keys.size() < MAX_ATTRIBUTE_COLUMNS) {
+            if (keys.size() < MAX_ATTRIBUTE_COLUMNS && !seen.get(of.key()[a])) {
+                seen.set(of.key()[a]);
                 keys.add(scope + columns.strings.text(of.key()[a]));
             }
         }
@@ -134,9 +149,11 @@ final class SpanCsvFile implements TraceOutput {
                             .flatMap(Collection::stream)
                             .map(this::cell)
                             .toList());
+            Map<String, Integer> positions = new HashMap<>();
+            keys.forEach(key -> positions.put(key, positions.size()));
             for (long batch = 0; batch < batchCount; batch++) {
                 SpanColumns columns = OtlpColumnAppender.columnsOf(in.readNBytes(in.readInt()));
-                Rows rows = new Rows(columns);
+                Rows rows = new Rows(columns, positions);
                 for (int span = 0; span < columns.spanCount; span++) {
                     csv.writeRecord(rows.of(span));
                 }
@@ -148,11 +165,32 @@ final class SpanCsvFile implements TraceOutput {
     }
 
     private String cell(String text) {
-        String safe = MISREAD.matcher(text).replaceAll("'");
+        String safe = mayBeMisread(text) ? MISREAD.matcher(text).replaceAll("'") : text;
         if (safe.length() > MAX_CELL_LENGTH) {
             notices.warn("texts were cut to the " + MAX_CELL_LENGTH + " characters of a cell");
         }
         return Ascii.truncate(safe, MAX_CELL_LENGTH, "…");
+    }
+
+    /** Is false only where {@link #MISREAD} finds nothing, and costs a fraction of it. */
+    static boolean mayBeMisread(String text) {
+        boolean beginsCell = true;
+        boolean isNumber = true;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (beginsCell && "-=+@\uff0d\uff1d\uff0b\uff20".indexOf(c) >= 0) {
+                return true;
+            }
+            beginsCell = c == ';' || c < ' ' || (beginsCell && (c == ' ' || c == '"'));
+            // The pattern's "$" also matches before a last line break.
+            isNumber =
+                    isNumber
+                            && ((c >= '0' && c <= '9')
+                                    || c == 'e'
+                                    || c == 'E'
+                                    || (i > 0 && "\n\r\u0085\u2028\u2029".indexOf(c) >= 0));
+        }
+        return isNumber && !text.isEmpty();
     }
 
     /** The cells of some spans. */
@@ -161,16 +199,36 @@ final class SpanCsvFile implements TraceOutput {
         private final SpanColumns c;
         private final AttributeTexts texts;
 
-        Rows(SpanColumns columns) {
+        /** The position of each key among the attributes' columns. */
+        private final Map<String, Integer> positions;
+
+        /** By the ID of a key, its position; -1 if it has no column. Texts repeat in most rows. */
+        private final Map<Integer, Integer> resourcePositions = new HashMap<>();
+
+        private final Map<Integer, Integer> spanPositions = new HashMap<>();
+
+        /** By the ID of a text, its cell; null until it is needed. */
+        private final String[] cells;
+
+        /** The cell of the previous span's trace. */
+        private String traceId;
+
+        Rows(SpanColumns columns, Map<String, Integer> positions) {
             c = columns;
             texts = new AttributeTexts(columns);
+            this.positions = positions;
+            cells = new String[columns.strings.size()];
         }
 
+        /** Must be called for each span in turn. */
         List<String> of(int span) {
             int resource = c.spanResource[span];
             int scope = c.spanScope[span];
             List<String> row = new ArrayList<>();
-            row.add(cell(c.traceId(c.spanTrace[span]).toHex()));
+            if (span == 0 || c.spanTrace[span] != c.spanTrace[span - 1]) {
+                traceId = cell(c.traceId(c.spanTrace[span]).toHex());
+            }
+            row.add(traceId);
             row.add(cell(SpanRows.hex(c.spanId[span], c.spanIdLength[span])));
             row.add(cell(SpanRows.hex(c.spanParentId[span], c.spanParentIdLength[span])));
             row.add(text(c.resourceServiceName[resource]));
@@ -185,36 +243,51 @@ final class SpanCsvFile implements TraceOutput {
             row.add(text(c.spanStatusMessage[span]));
             row.add(text(c.scopeName[scope]));
             row.add(text(c.scopeVersion[scope]));
-            Map<String, String> cells = new HashMap<>();
+            String[] values = new String[positions.size()];
+            Arrays.fill(values, "");
             ObjectNode others = JsonNodeFactory.instance.objectNode();
-            addAttributes("resource.", c.resourceAttributes, resource, cells, others);
-            addAttributes("span.", c.spanAttributes, span, cells, others);
-            keys.forEach(key -> row.add(cells.getOrDefault(key, "")));
-            Stream.of(others, events(span), links(span))
-                    .forEach(json -> row.add(json.isEmpty() ? "" : cell(json.toString())));
+            addAttributes(
+                    "resource.", resourcePositions, c.resourceAttributes, resource, values, others);
+            addAttributes("span.", spanPositions, c.spanAttributes, span, values, others);
+            Collections.addAll(row, values);
+            row.add(cellOf(others));
+            row.add(cellOf(events(span)));
+            row.add(cellOf(links(span)));
             return row;
         }
 
-        /** Adds those that have a column to {@code cells}, and the rest to {@code others}. */
+        private String cellOf(JsonNode json) {
+            return json.isEmpty() ? "" : cell(json.toString());
+        }
+
+        /** Adds those that have a column to {@code values}, and the rest to {@code others}. */
         private void addAttributes(
                 String scope,
+                Map<Integer, Integer> positionsInScope,
                 AttributeColumns of,
                 int owner,
-                Map<String, String> cells,
+                String[] values,
                 ObjectNode others) {
             for (int a = of.start()[owner]; a < of.start()[owner + 1]; a++) {
-                String key = scope + c.strings.text(of.key()[a]);
+                int position =
+                        positionsInScope.computeIfAbsent(
+                                of.key()[a],
+                                key -> positions.getOrDefault(scope + c.strings.text(key), -1));
                 byte type = of.type()[a];
+                if (position >= 0 && type == ValueType.STRING) {
+                    values[position] = text((int) of.value()[a]);
+                    continue;
+                }
                 String value = texts.text(type, of.value()[a]);
-                if (!keys.contains(key)) {
-                    others.put(key, value);
+                if (position < 0) {
+                    others.put(scope + c.strings.text(of.key()[a]), value);
                 } else {
                     boolean isNumber =
                             type == ValueType.INT
                                     || (type == ValueType.DOUBLE
                                             && Double.isFinite(
                                                     Double.longBitsToDouble(of.value()[a])));
-                    cells.put(key, isNumber ? value : cell(value));
+                    values[position] = isNumber ? value : cell(value);
                 }
             }
         }
@@ -250,12 +323,25 @@ final class SpanCsvFile implements TraceOutput {
         }
 
         private String text(int string) {
-            return string < 0 ? "" : cell(c.strings.text(string));
+            if (string >= 0 && cells[string] == null) {
+                cells[string] = cell(c.strings.text(string));
+            }
+            return string < 0 ? "" : cells[string];
         }
     }
 
-    private static String time(long nanos) {
-        return TIME.format(Instant.ofEpochMilli(Long.divideUnsigned(nanos, 1_000_000)));
+    /**
+     * A formatter costs as much as the rest of a row, and most spans share their second with
+     * others.
+     */
+    private String time(long nanos) {
+        long millis = Long.divideUnsigned(nanos, 1_000_000);
+        if (seconds.size() > MAX_FORMATTED_SECONDS) {
+            seconds.clear();
+        }
+        return seconds.computeIfAbsent(
+                        millis / 1000, second -> SECOND.format(Instant.ofEpochSecond(second)))
+                + Long.toString(1000 + millis % 1000).substring(1);
     }
 
     @Override

@@ -43,6 +43,9 @@ final class SpanTableFile implements TraceOutput {
 
     /** The spans as OTLP, with their log records as events. */
     static byte[] withEvents(SpanColumns columns, TraceLayout layout) {
+        if (!LoggedExceptions.areIn(columns, layout)) {
+            return TraceEncoder.encode(columns, layout.spans, 0, layout.spanCount);
+        }
         TracesData stored = TraceEncoder.toTrace(columns, layout.spans, 0, layout.spanCount);
         return LogRecordEvents.attach(stored, _ -> false).toByteArray();
     }

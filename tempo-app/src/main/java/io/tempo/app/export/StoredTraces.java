@@ -1,5 +1,6 @@
 package io.tempo.app.export;
 
+import com.google.common.base.Joiner;
 import com.google.common.collect.Range;
 import com.google.common.math.LongMath;
 
@@ -23,11 +24,13 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.api.text.KnownAttributes;
 
@@ -36,6 +39,7 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -79,6 +83,23 @@ final class StoredTraces {
         blocks.sort(Comparator.comparing(BlockMeta::startTime));
     }
 
+    /**
+     * The traces of the tenant that was named, or of the only one.
+     *
+     * @param named null if the user has named none
+     */
+    static StoredTraces of(Storage storage, TenantId named, Notices notices)
+            throws IOException, CommandFailedException {
+        List<TenantId> tenants = storage.tenants(named);
+        if (tenants.size() != 1) {
+            throw new CommandFailedException(
+                    tenants.isEmpty()
+                            ? storage.empty()
+                            : "choose a tenant with --tenant: " + Joiner.on(", ").join(tenants));
+        }
+        return new StoredTraces(storage, tenants.getFirst(), notices);
+    }
+
     /** The traces with some IDs, in all stored time. */
     ExportSource withIds(Set<TraceId> ids) {
         return output -> {
@@ -112,6 +133,51 @@ final class StoredTraces {
     ExportSource matching(Query query, Range<Instant> range) {
         MatchingTraces matching = MatchingTraces.of(query);
         return output -> read(() -> near(range), table -> others(table, matching, range), output);
+    }
+
+    /**
+     * Writes a uniform sample of the traces whose first span starts in a time range.
+     *
+     * @param traces about how many; fewer if traces are split among blocks
+     * @return the share of all traces that it has, from 0 to 1
+     */
+    double readSample(int traces, Range<Instant> range, TraceOutput output)
+            throws IOException, CommandFailedException {
+        double share = Math.min(1, traces / Math.max(1.0, (double) countIn(range)));
+        MatchingTraces all = MatchingTraces.of(TraceQl.parse("{ }"));
+        DropFilter others =
+                table -> {
+                    BitSet dropped = others(table, all, range);
+                    dropped.or(
+                            where(
+                                    table,
+                                    trace -> TraceOrder.shareUpTo(table.traceId(trace)) > share));
+                    return dropped;
+                };
+        read(() -> near(range), others, output);
+        return share;
+    }
+
+    /** A trace counts once for each block in which a fragment of it starts in the range. */
+    private long countIn(Range<Instant> range) {
+        long from = nanos(range.lowerEndpoint());
+        long to = nanos(range.upperEndpoint());
+        long traces = 0;
+        for (BlockReader block :
+                open(blocks.stream().filter(meta -> meta.overlaps(from, to)).toList())) {
+            try {
+                for (int group = 0; group < block.rowGroupCount(); group++) {
+                    long[] starts = block.table(group).numbers(TraceTable.NumberField.TRACE_START);
+                    traces +=
+                            Arrays.stream(starts, 0, block.rows(group))
+                                    .filter(start -> start >= from && start < to)
+                                    .count();
+                }
+            } catch (UncheckedIOException e) {
+                skip(block.meta().blockId(), e);
+            }
+        }
+        return traces;
     }
 
     /** The names of the attributes in a time range. */

@@ -14,6 +14,13 @@ import java.util.Optional;
 /** A command with one request, shown as text or, with {@code --json}, as it came. */
 abstract class ApiCommand extends ClientCommand {
 
+    private TempoApi.Answer response;
+
+    /** The response, for {@link #show} and {@link #conclude} to bind it to a record. */
+    final TempoApi.Answer response() {
+        return response;
+    }
+
     /** What to ask; called once. */
     abstract ApiRequest request();
 
@@ -21,6 +28,7 @@ abstract class ApiCommand extends ClientCommand {
     void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         TempoApi.Answer answer = api.get(request());
+        response = answer;
         JsonNode body = answer.json();
         if (json) {
             printJson(answer.text(), terminal, out);

@@ -11,17 +11,6 @@ final class Attributes {
 
     private Attributes() {}
 
-    /** The text of the last value with a key; "" if there is none. */
-    static String find(JsonNode attributes, String key) {
-        for (int i = attributes.size() - 1; i >= 0; i--) {
-            JsonNode attribute = attributes.path(i);
-            if (attribute.path("key").asText().equals(key)) {
-                return plain(attribute.path("value"));
-            }
-        }
-        return "";
-    }
-
     /** {@code key=value} in the list's order, strings in quotes. */
     static List<String> pairs(JsonNode attributes) {
         List<String> pairs = new ArrayList<>(attributes.size());

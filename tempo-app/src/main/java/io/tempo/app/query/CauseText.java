@@ -5,12 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.core.cause.TraceDetails;
-import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.tempopb.TraceCause;
-import io.tempo.querier.job.TraceColumns;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -31,14 +27,8 @@ final class CauseText {
                 trace.path("otherErrorCount").asInt());
     }
 
-    /**
-     * For a trace in the JSON form of {@code tempopb.Trace}, with the errors above the cause; empty
-     * if it has no errors.
-     */
-    static List<String> of(JsonNode trace) throws OtlpException {
-        TraceDetails details =
-                TraceColumns.detailsOf(
-                        OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8)));
+    /** For a whole trace, with the errors above the cause; empty if it has no errors. */
+    static List<String> of(TraceDetails details) {
         Optional<String> line =
                 line(
                         details.outcome().word(),

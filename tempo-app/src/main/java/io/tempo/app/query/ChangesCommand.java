@@ -3,15 +3,21 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeExpression;
 import io.tempo.app.terminal.TimeRange;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 import java.io.PrintWriter;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 
 /** {@code tempo query changes}. */
 @Command(
@@ -49,6 +55,37 @@ final class ChangesCommand extends SelectionCommand {
     @Option(names = "--tree", description = "also show the call tree of both sides")
     private boolean tree;
 
+    @Option(
+            names = "--fail-on",
+            split = ",",
+            paramLabel = "KIND",
+            description =
+                    "exit with 5 if a finding is of one of these kinds: slower, errors, calls; and"
+                        + " with 3 or 4 if the data cannot rule that out")
+    private List<ChangeGate.Kind> failOn = new ArrayList<>();
+
+    @Option(
+            names = "--threshold",
+            paramLabel = "PERCENT",
+            description =
+                    "with --fail-on: only if the time, the error rate or the calls have grown by"
+                        + " more than this (default: 0)")
+    private double thresholdPercent;
+
+    @Override
+    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
+        if (has("--threshold") && failOn.isEmpty()) {
+            throw wrong("--threshold needs --fail-on");
+        }
+        if (!Double.isFinite(thresholdPercent) || thresholdPercent < 0) {
+            throw wrong(
+                    "--threshold takes a percentage of 0 or more, such as 50: got "
+                            + thresholdPercent);
+        }
+        super.run(api, json, terminal, out);
+    }
+
     @Override
     ApiRequest request() {
         TimeRange range = times.range();
@@ -74,7 +111,16 @@ final class ChangesCommand extends SelectionCommand {
     }
 
     @Override
-    void show(JsonNode answer, Terminal terminal, PrintWriter out) {
-        ChangesText.print(answer, tree, terminal, out);
+    void show(JsonNode answer, Terminal terminal, PrintWriter out) throws CommandFailedException {
+        ChangesText.print(response().as(ChangeReport.class), tree, terminal, out);
+    }
+
+    @Override
+    void conclude(JsonNode answer, boolean json, TempoApi api) throws CommandFailedException {
+        if (!failOn.isEmpty()) {
+            new ChangeGate(Set.copyOf(failOn), thresholdPercent)
+                    .check(response().as(ChangeReport.class), response().announced());
+            notices.note("the gate passes");
+        }
     }
 }

@@ -1,13 +1,17 @@
 package io.tempo.app.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
-
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.Times;
+import io.tempo.querier.diagnosis.SampleSize;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Runs;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
 
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.function.Function;
 
 /** The answer of {@code /api/changes} as a list of findings, and its call tree as a table. */
@@ -17,184 +21,171 @@ final class ChangesText {
 
     private ChangesText() {}
 
-    static void print(JsonNode answer, boolean withTree, Terminal terminal, PrintWriter out) {
-        printSides(answer, terminal, out);
-        if (answer.path("findings").isEmpty() && answer.path("errors").isEmpty()) {
-            out.println(withoutFindings(answer));
+    static void print(ChangeReport report, boolean withTree, Terminal terminal, PrintWriter out) {
+        printSides(report, terminal, out);
+        if (report.findings().isEmpty() && report.errors().isEmpty()) {
+            out.println(withoutFindings(report));
         }
         int rank = 0;
-        for (JsonNode finding : answer.path("findings")) {
-            out.printf("%2d. %s%n", ++rank, plain(finding.path("text").asText(), terminal));
-            if (!finding.path("message").asText().isEmpty()) {
-                out.println("    " + Cells.clean(finding.path("message").asText()));
+        for (ChangeReport.Finding finding : report.findings()) {
+            out.printf("%2d. %s%n", ++rank, plain(finding.text(), terminal));
+            if (!finding.message().isEmpty()) {
+                out.println("    " + Cells.clean(finding.message()));
             }
-            JsonNode example =
-                    finding.path(
-                            finding.path("example").isObject() ? "example" : "baselineExample");
+            String trace =
+                    traceOf(
+                            finding.example() != null
+                                    ? finding.example()
+                                    : finding.baselineExample());
             out.println(
-                    Cells.clean(
-                            "    service %s, trace %s"
-                                    .formatted(
-                                            finding.path("service").asText(),
-                                            example.path("traceID").asText())));
-            finding.path("shared")
-                    .forEach(field -> out.println("    " + share(field, "other calls")));
-            if (finding.path("usual").asBoolean()) {
+                    Cells.clean("    service %s, trace %s".formatted(finding.service(), trace)));
+            finding.shared().forEach(field -> out.println("    " + share(field, "other calls")));
+            if (finding.usual()) {
                 out.println("    always so: it was the same before this time");
             }
         }
-        printOmitted(answer.path("omittedFindings"), "smaller change", out);
-        for (JsonNode error : answer.path("errors")) {
-            if (!error.path("inFindings").asBoolean()) {
-                printError(error, terminal, out);
-            }
-        }
-        for (JsonNode field : answer.path("attributes")) {
+        printOmitted(report.omittedFindings(), "smaller change", out);
+        report.errors().stream()
+                .filter(error -> !error.inFindings())
+                .forEach(error -> printError(error, terminal, out));
+        for (ErrorImpact.Field field : report.attributes()) {
             out.println(
-                    "differs in "
-                            + Cells.clean(field.path("service").asText())
-                            + ": "
-                            + share(field, "baseline"));
+                    "differs in " + Cells.clean(field.service()) + ": " + share(field, "baseline"));
         }
-        if (withTree && !answer.path("tree").isEmpty()) {
+        if (withTree && !report.tree().isEmpty()) {
             out.println();
-            tree(answer.path("tree"), terminal).print(terminal, out);
-            printOmitted(answer.path("omittedNodes"), "shorter call", out);
+            tree(report.tree(), terminal).print(terminal, out);
+            printOmitted(report.omittedNodes(), "shorter call", out);
         }
     }
 
-    private static void printSides(JsonNode answer, Terminal terminal, PrintWriter out) {
-        JsonNode runs = answer.path("runs");
+    private static String traceOf(ChangeReport.Example example) {
+        return example == null ? "" : example.traceID();
+    }
+
+    private static void printSides(ChangeReport report, Terminal terminal, PrintWriter out) {
+        Runs runs = report.runs();
         String newest = "";
         String previous = "";
-        if (runs.isObject()) {
-            int skipped = runs.path("skippedRuns").asInt();
-            newest = "the newest run of " + Cells.clean(runs.path("service").asText()) + ", ";
+        if (runs != null) {
+            newest = "the newest run of " + Cells.clean(runs.service()) + ", ";
             previous =
-                    skipped == 0
+                    runs.skippedRuns() == 0
                             ? "the previous run, "
-                            : "the previous run (skipping " + skipped + " with only jobs), ";
+                            : "the previous run (skipping "
+                                    + runs.skippedRuns()
+                                    + " with only jobs), ";
         }
-        out.println("selected: " + side(answer.path("current")));
-        out.println("          " + newest + period(answer.path("current"), terminal));
-        out.println("baseline: " + side(answer.path("baseline")));
-        out.println("          " + previous + period(answer.path("baseline"), terminal));
+        out.println("selected: " + side(report.current()));
+        out.println("          " + newest + period(report.current(), terminal));
+        out.println("baseline: " + side(report.baseline()));
+        out.println("          " + previous + period(report.baseline(), terminal));
         out.println();
     }
 
-    private static String period(JsonNode side, Terminal terminal) {
-        return IncidentsCommand.time(side.path("startUnixMs"), terminal)
+    private static String period(ChangeReport.Side side, Terminal terminal) {
+        return Times.seconds(side.startUnixMs() * 1_000_000, terminal.zone())
                 + " to "
-                + IncidentsCommand.time(side.path("endUnixMs"), terminal);
+                + Times.seconds(side.endUnixMs() * 1_000_000, terminal.zone());
     }
 
-    private static String withoutFindings(JsonNode answer) {
-        if (answer.at("/current/empty").asBoolean()) {
+    private static String withoutFindings(ChangeReport report) {
+        if (report.current().empty()) {
             return "nothing to compare: the "
-                    + (answer.hasNonNull("runs") ? "newest run" : "selection")
+                    + (report.runs() != null ? "newest run" : "selection")
                     + " is empty";
         }
-        return answer.at("/baseline/empty").asBoolean()
+        return report.baseline().empty()
                 ? "nothing to compare: the baseline is empty"
                 : "no changes found";
     }
 
-    private static void printError(JsonNode error, Terminal terminal, PrintWriter out) {
-        String line =
-                "%s: %s %s: %s"
-                        .formatted(
-                                error.path("kind").asText().equals("new")
-                                        ? "new error"
-                                        : "error gone",
-                                error.path("service").asText(),
-                                error.path("operation").asText(),
-                                error.path("text").asText());
-        out.println(plain(line, terminal));
-        out.println("    " + Cells.clean(error.path("message").asText()));
-        out.println("    trace " + Cells.clean(error.at("/example/traceID").asText()));
+    private static void printError(
+            ChangeReport.ChangedError error, Terminal terminal, PrintWriter out) {
+        String kind = error.kind().equals("new") ? "new error" : "error gone";
+        out.println(
+                plain(
+                        "%s: %s %s: %s"
+                                .formatted(kind, error.service(), error.operation(), error.text()),
+                        terminal));
+        out.println("    " + Cells.clean(error.message()));
+        out.println("    trace " + Cells.clean(traceOf(error.example())));
     }
 
-    static String share(JsonNode field, String others) {
-        JsonNode value = field.at("/values/0");
+    static String share(ErrorImpact.Field field, String others) {
+        ErrorImpact.Value value = field.values().getFirst();
         return Cells.clean(
                 "%s = %s in %s (%s %s)"
                         .formatted(
-                                field.path("key").asText(),
-                                value.path("value").asText(),
-                                percent(value.path("share")),
+                                field.key(),
+                                value.value(),
+                                percent(value.share()),
                                 others,
-                                percent(value.path("othersShare"))));
+                                percent(value.othersShare())));
     }
 
-    private static void printOmitted(JsonNode count, String noun, PrintWriter out) {
-        if (count.asInt() > 0) {
-            out.println(Quantity.count(count.asInt(), noun) + " not shown");
+    private static void printOmitted(int count, String noun, PrintWriter out) {
+        if (count > 0) {
+            out.println(Quantity.count(count, noun) + " not shown");
         }
     }
 
-    private static String side(JsonNode side) {
-        JsonNode sample = side.path("sample");
-        String traces = Quantity.count(sample.path("traces").asLong(), "trace");
-        if (sample.path("traces").asLong() == 0) {
+    private static String side(ChangeReport.Side side) {
+        SampleSize sample = side.sample();
+        String traces = Quantity.count(sample.traces(), "trace");
+        if (sample.traces() == 0) {
             return traces;
         }
         return "%s, median %s, p95 %s, %s failed"
                 .formatted(
-                        sample.path("sampled").asBoolean()
-                                ? "a sample of "
-                                        + traces
-                                        + " of about "
-                                        + sample.path("total").asLong()
+                        sample.sampled()
+                                ? "a sample of " + traces + " of about " + sample.total()
                                 : traces,
-                        duration(side.path("medianMs")),
-                        duration(side.path("p95Ms")),
-                        percent(side.path("failedShare")));
+                        duration(side.medianMs()),
+                        duration(side.p95Ms()),
+                        percent(side.failedShare()));
     }
 
-    private static Table tree(JsonNode nodes, Terminal terminal) {
+    private static Table tree(List<ChangeReport.Node> nodes, Terminal terminal) {
         Table table =
                 new Table(
                         new Table.Column("OPERATION", false, 20),
                         new Table.Column("CALLS", true, 0),
                         new Table.Column("SELF TIME", true, 0),
                         new Table.Column("FAILED", true, 0));
-        for (JsonNode node : nodes) {
-            String peer = node.path("peer").asText();
+        for (ChangeReport.Node node : nodes) {
             String operation =
-                    " ".repeat(Math.min(MAX_INDENT, node.path("depth").asInt()))
-                            + node.path("service").asText()
+                    " ".repeat(Math.min(MAX_INDENT, node.depth()))
+                            + node.service()
                             + " "
-                            + node.path("operation").asText()
-                            + (peer.isEmpty() ? "" : " to " + peer);
+                            + node.operation()
+                            + (node.peer().isEmpty() ? "" : " to " + node.peer());
             table.add(
                     plain(operation, terminal),
-                    plain(
-                            both(node, "calls", calls -> Quantity.number(calls.asDouble())),
-                            terminal),
-                    plain(both(node, "selfMs", ChangesText::duration), terminal),
-                    plain(both(node, "errorShare", ChangesText::percent), terminal));
+                    plain(both(node, stats -> Quantity.number(stats.calls())), terminal),
+                    plain(both(node, stats -> duration(stats.selfMs())), terminal),
+                    plain(both(node, stats -> percent(stats.errorShare())), terminal));
         }
         return table;
     }
 
-    private static String both(JsonNode node, String field, Function<JsonNode, String> format) {
-        JsonNode before = node.path("baseline").path(field);
-        JsonNode after = node.path("current").path(field);
-        String first = before.isNumber() ? format.apply(before) : "-";
-        String second = after.isNumber() ? format.apply(after) : "-";
-        return first.equals(second) ? first : first + " → " + second;
+    private static String both(
+            ChangeReport.Node node, Function<ChangeReport.Stats, String> format) {
+        String before = node.baseline() == null ? "-" : format.apply(node.baseline());
+        String after = node.current() == null ? "-" : format.apply(node.current());
+        return before.equals(after) ? before : before + " → " + after;
     }
 
-    private static String duration(JsonNode millis) {
-        return Quantity.duration(Math.round(millis.asDouble() * 1e6));
+    private static String duration(double millis) {
+        return Quantity.duration(Math.round(millis * 1e6));
     }
 
-    /** A share from 0 to 1; "-" if it is absent. */
-    static String percent(JsonNode share) {
-        if (!share.isNumber()) {
+    /** A share from 0 to 1; "-" for null. */
+    static String percent(Double share) {
+        if (share == null) {
             return "-";
         }
-        double percent = 100 * share.asDouble();
+        double percent = 100 * share;
         return percent > 0 && percent < 1 ? "<1%" : Math.round(percent) + "%";
     }
 

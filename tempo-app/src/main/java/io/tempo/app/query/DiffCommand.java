@@ -1,11 +1,11 @@
 package io.tempo.app.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.ServedTraces;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
@@ -49,12 +49,8 @@ final class DiffCommand extends ClientCommand {
                     "the other trace (default: the previous one with the same root operation)")
     private String otherId;
 
-    private record Side(String id, TraceTree tree, TraceOperations operations) {
-
-        TraceSpans.Span top() {
-            return tree.spans().get(tree.firstRoot());
-        }
-    }
+    /** One of the two traces, with its first root. */
+    private record Side(String id, NamedSpan top, TraceOperations operations) {}
 
     @Override
     void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
@@ -87,18 +83,17 @@ final class DiffCommand extends ClientCommand {
     }
 
     private Side read(String traceId, TempoApi api) throws CommandFailedException {
-        TempoApi.Answer response = api.get(new ApiRequest("api", "v2", "traces", traceId));
-        JsonNode answer = response.json();
-        notices.report(response.caveats(answer));
-        NamedTraces.checkFound(traceId, answer, notices);
-        TraceSpans spans = TraceSpans.of(answer.path("trace"));
-        return new Side(
-                traceId, new TraceTree(spans), NamedTraces.operationsOf(answer.path("trace")));
+        ServedTraces trace = api.trace(new ApiRequest("api", "v2", "traces", traceId));
+        notices.report(trace.caveats());
+        TraceOperations operations =
+                TraceOperations.withoutAttributes(NamedTraces.table(traceId, trace, notices));
+        int top = new TraceTree(TraceSpans.of(operations)).firstRoot();
+        return new Side(traceId, operations.spans().get(top), operations);
     }
 
     /** The id of the newest earlier trace that begins with the same operation. */
     private String before(Side side, TempoApi api) throws CommandFailedException {
-        NamedSpan top = side.operations().spans().get(side.tree().firstRoot());
+        NamedSpan top = side.top();
         String service = side.top().service();
         String query =
                 "{ resource.service.name = %s && span:operation = %s && nestedSetLeft <= 2 }"
@@ -126,8 +121,8 @@ final class DiffCommand extends ClientCommand {
                         role,
                         side.id(),
                         Times.clock(operations.startNanos(), terminal.zone()),
-                        side.top().service(),
-                        side.top().name(),
+                        Cells.clean(side.top().service()),
+                        Cells.clean(side.top().span().getName()),
                         Quantity.duration(operations.durationNanos()),
                         Quantity.count(operations.spans().size(), "span"),
                         errors == 0 ? "" : ", " + Quantity.count(errors, "error"));

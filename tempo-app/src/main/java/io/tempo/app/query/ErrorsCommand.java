@@ -153,8 +153,11 @@ final class ErrorsCommand extends SelectionCommand {
                     field.path("service").asText(),
                     field.path("distinct").asText(),
                     field.at("/values/0/value").asText(),
-                    ChangesText.percent(field.at("/values/0/share")),
-                    ChangesText.percent(field.at("/values/0/othersShare")));
+                    ChangesText.percent(field.at("/values/0/share").doubleValue()),
+                    ChangesText.percent(
+                            field.at("/values/0/othersShare").isNumber()
+                                    ? field.at("/values/0/othersShare").doubleValue()
+                                    : null));
         }
         out.println();
         table.print(terminal, out);

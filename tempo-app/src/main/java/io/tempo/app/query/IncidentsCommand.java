@@ -3,8 +3,10 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.Times;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -70,7 +72,11 @@ final class IncidentsCommand extends SelectionCommand {
             }
         }
         incident.path("shared")
-                .forEach(field -> lines.add(ChangesText.share(field, "other calls")));
+                .forEach(field ->
+                        lines.add(
+                                ChangesText.share(
+                                        TempoApi.bind(field, ErrorImpact.Field.class),
+                                        "other calls")));
         JsonNode release = incident.path("release");
         if (release.isObject()) {
             lines.add(

@@ -2,23 +2,20 @@ package io.tempo.app.query;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Streams;
-import com.google.protobuf.InvalidProtocolBufferException;
 
-import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.ServedTraces;
 import io.tempo.app.client.TempoApi;
-import io.tempo.app.terminal.Cells;
+import io.tempo.app.client.TooLargeException;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Notices;
+import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.TimeRange;
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpJson;
 import io.tempo.querier.api.LastRequest;
-import io.tempo.querier.api.diff.TraceOperations;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -28,6 +25,9 @@ public final class NamedTraces {
 
     /** In place of an id: the newest request. */
     static final String LAST = LastRequest.NAME;
+
+    /** Leaves room for the second trace of a comparison. */
+    private static final int HEAP_BYTES_PER_SPAN = 2400;
 
     private NamedTraces() {}
 
@@ -42,12 +42,26 @@ public final class NamedTraces {
         }
     }
 
-    /** Fails if the response to a lookup by id has no span. */
-    static void checkFound(String id, JsonNode answer, Notices notices)
+    /** The failure of a lookup whose response has no span. */
+    static CommandFailedException notFound(String id, Notices notices) {
+        return notices.notFound("trace " + id + " was not found");
+    }
+
+    /**
+     * The spans of a response as a table.
+     *
+     * @throws CommandFailedException if there are none, or more than this process can show
+     */
+    static SpanTable table(String id, ServedTraces trace, Notices notices)
             throws CommandFailedException {
-        if (answer.at("/trace/resourceSpans").isEmpty()) {
-            throw notices.notFound("trace " + id + " was not found");
+        int spans = trace.columns().spanCount;
+        if (spans == 0) {
+            throw notFound(id, notices);
         }
+        if (spans > Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SPAN) {
+            throw TooLargeException.forHeap("a trace of " + Quantity.count(spans, "span"));
+        }
+        return new SpanTable(trace.columns());
     }
 
     /**
@@ -91,16 +105,5 @@ public final class NamedTraces {
                 .filter(wanted)
                 .map(trace -> trace.path("traceID").asText())
                 .findFirst();
-    }
-
-    /** The operations of a trace in the JSON form of {@code tempopb.Trace}. */
-    static TraceOperations operationsOf(JsonNode trace) throws CommandFailedException {
-        try {
-            byte[] encoded = OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8));
-            return new TraceOperations(TracesData.parseFrom(encoded).getResourceSpansList());
-        } catch (OtlpException | InvalidProtocolBufferException e) {
-            throw new CommandFailedException(
-                    "the server's trace is malformed: " + Cells.clean(e.getMessage()));
-        }
     }
 }

@@ -1,15 +1,15 @@
 package io.tempo.app.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
-
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.ServedTraces;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.OtlpException;
 import io.tempo.querier.api.diff.TraceOperations;
+import io.tempo.querier.job.TraceColumns;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,6 +17,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Objects;
 
 /** {@code tempo query trace}. */
 @Command(
@@ -24,7 +25,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Shows a trace as a tree of spans with their times.")
-final class TraceCommand extends ApiCommand {
+final class TraceCommand extends ClientCommand {
 
     @Parameters(paramLabel = "ID", description = "the trace's id: 1 to 32 hex digits; or last for the newest request")
     private String id;
@@ -54,44 +55,56 @@ final class TraceCommand extends ApiCommand {
             throw wrong(Cells.clean(e.getMessage()));
         }
         id = NamedTraces.idOf(id, api, notices);
-        super.run(api, json, terminal, out);
-    }
-
-    @Override
-    ApiRequest request() {
-        return new ApiRequest("api", "v2", "traces", id)
-                .with("q", TypedQuery.completed(query))
-                .with("keep_hierarchy", query == null ? null : "true");
-    }
-
-    @Override
-    void show(JsonNode answer, Terminal terminal, PrintWriter out) throws CommandFailedException {
-        TraceSpans spans = TraceSpans.of(answer.path("trace"));
-        if (spans.size() == 0) {
-            return;
+        ApiRequest request =
+                new ApiRequest("api", "v2", "traces", id)
+                        .with("q", TypedQuery.completed(query))
+                        .with("keep_hierarchy", query == null ? null : "true");
+        if (json) {
+            print(api.get(request), terminal, out);
+        } else {
+            print(api.trace(request), terminal, out);
         }
-        TraceOperations operations = NamedTraces.operationsOf(answer.path("trace"));
-        spans = spans.with(operations);
+    }
+
+    /** What the command needs of a response in JSON, whose spans would take much memory as a tree. */
+    record Summary(Trace trace, String message) {
+        record Trace(List<Resource> resourceSpans) {}
+
+        record Resource() {}
+    }
+
+    private void print(TempoApi.Answer answer, Terminal terminal, PrintWriter out) throws CommandFailedException {
+        Summary summary = answer.as(Summary.class);
+        printJson(answer.text(), terminal, out);
+        out.flush();
+        notices.report(TempoApi.withMessage(answer.announced(), Objects.requireNonNullElse(summary.message(), "")));
+        if (summary.trace() == null || summary.trace().resourceSpans().isEmpty()) {
+            throw NamedTraces.notFound(id, notices);
+        }
+    }
+
+    private void print(ServedTraces trace, Terminal terminal, PrintWriter out) throws CommandFailedException {
+        if (trace.columns().spanCount > 0) {
+            print(NamedTraces.table(id, trace, notices), terminal, out);
+            out.flush();
+        }
+        notices.report(trace.caveats());
+        if (trace.columns().spanCount == 0) {
+            throw NamedTraces.notFound(id, notices);
+        }
+    }
+
+    private void print(SpanTable table, Terminal terminal, PrintWriter out) {
+        TraceOperations operations = TraceOperations.withoutAttributes(table);
         boolean folds = query == null && !has("--max-spans");
         new Waterfall(terminal, out)
                 .withRepeats(operations, folds)
-                .print(TraceId.fromHex(id), new TraceTree(spans), maxSpans);
+                .print(TraceId.fromHex(id), new TraceTree(TraceSpans.of(operations)), maxSpans);
         // A filter may have removed the cause.
-        if (query == null) {
-            try {
-                List<String> cause = CauseText.of(answer.path("trace"));
-                if (!cause.isEmpty()) {
-                    out.println();
-                    cause.forEach(out::println);
-                }
-            } catch (OtlpException e) {
-                notices.warn("cannot determine the cause: " + e.getMessage());
-            }
+        List<String> cause = query == null ? CauseText.of(TraceColumns.detailsOf(table)) : List.of();
+        if (!cause.isEmpty()) {
+            out.println();
+            cause.forEach(out::println);
         }
-    }
-
-    @Override
-    void conclude(JsonNode answer, boolean json, TempoApi api) throws CommandFailedException {
-        NamedTraces.checkFound(id, answer, notices);
     }
 }

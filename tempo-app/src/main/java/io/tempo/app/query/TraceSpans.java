@@ -1,15 +1,13 @@
 package io.tempo.app.query;
 
-import com.fasterxml.jackson.databind.JsonNode;
-
+import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.app.terminal.Cells;
-import io.tempo.core.model.Conventions;
 import io.tempo.querier.api.diff.TraceOperations;
 
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -21,13 +19,14 @@ import java.util.Set;
  */
 record TraceSpans(List<Span> spans, long startNanos, long endNanos) {
 
-    private static final String SERVICE = "service.name";
+    /** By OTLP's number. */
+    private static final Map<Integer, String> KINDS = Map.of(1, "internal", 2, "server", 3, "client", 4, "producer", 5, "consumer");
 
     /**
      * A span.
      *
-     * @param id as the answer writes it
-     * @param parentId as the answer writes it; "" for a root
+     * @param id in hex digits
+     * @param parentId in hex digits; "" for a root
      * @param service "" if its resource names none
      * @param kind {@code server} and so on; "" if unspecified
      * @param status {@code ok} or {@code error}; "" if unset
@@ -66,67 +65,24 @@ record TraceSpans(List<Span> spans, long startNanos, long endNanos) {
         return new TraceSpans(List.copyOf(spans), first == Long.MAX_VALUE ? 0 : first, last);
     }
 
-    /** The spans of a trace in the JSON form of {@code tempopb.Trace}. */
-    static TraceSpans of(JsonNode trace) {
-        List<Span> spans = new ArrayList<>();
-        for (JsonNode resource : trace.path("resourceSpans")) {
-            String service =
-                    Cells.clean(
-                            Attributes.find(resource.path("resource").path("attributes"), SERVICE));
-            for (JsonNode scope : resource.path("scopeSpans")) {
-                for (JsonNode span : scope.path("spans")) {
-                    spans.add(span(service, span));
-                }
-            }
-        }
-        return of(spans);
+    /** The spans as the web UI shows them: queries by their statement, failures as errors. */
+    static TraceSpans of(TraceOperations operations) {
+        return of(operations.spans().stream().map(TraceSpans::span).toList());
     }
 
-    /** These spans as the web UI shows them: queries by their statement, failures as errors. */
-    TraceSpans with(TraceOperations operations) {
-        List<TraceOperations.NamedSpan> named = operations.spans();
-        List<Span> shown = new ArrayList<>();
-        for (int i = 0; i < spans.size(); i++) {
-            Span span = spans.get(i);
-            boolean isQuery =
-                    named.get(i).span().getAttributesList().stream()
-                            .anyMatch(one -> Conventions.STATEMENT.contains(one.getKey()));
-            shown.add(
-                    new Span(
-                            span.id(),
-                            span.parentId(),
-                            span.service(),
-                            isQuery ? Cells.clean(named.get(i).operation()) : span.name(),
-                            span.kind(),
-                            named.get(i).failed() ? "error" : span.status(),
-                            span.statusMessage(),
-                            span.startNanos(),
-                            span.endNanos()));
-        }
-        return new TraceSpans(shown, startNanos, endNanos);
-    }
-
-    private static Span span(String service, JsonNode span) {
-        JsonNode status = span.path("status");
-        long start = Math.max(0, span.path("startTimeUnixNano").asLong());
+    private static Span span(TraceOperations.NamedSpan named) {
+        var span = named.span();
+        long start = Math.max(0, span.getStartTimeUnixNano());
         return new Span(
-                span.path("spanId").asText(),
-                span.path("parentSpanId").asText(),
-                service,
-                Cells.clean(span.path("name").asText()),
-                keyword(span.path("kind").asText(), "SPAN_KIND_", "unspecified"),
-                keyword(status.path("code").asText(), "STATUS_CODE_", "unset"),
-                Cells.clean(status.path("message").asText()),
+                named.id(),
+                HexFormat.of().formatHex(span.getParentSpanId().toByteArray()),
+                Cells.clean(named.service()),
+                Cells.clean(named.hasStatement() ? named.operation() : span.getName()),
+                KINDS.getOrDefault(span.getKindValue(), ""),
+                named.failed() ? "error" : span.getStatus().getCode() == Status.StatusCode.STATUS_CODE_OK ? "ok" : "",
+                Cells.clean(span.getStatus().getMessage()),
                 start,
-                Math.max(start, span.path("endTimeUnixNano").asLong()));
-    }
-
-    private static String keyword(String name, String prefix, String none) {
-        String keyword =
-                Cells.clean(
-                        (name.startsWith(prefix) ? name.substring(prefix.length()) : name)
-                                .toLowerCase(Locale.ROOT));
-        return keyword.equals(none) ? "" : keyword;
+                Math.max(start, span.getEndTimeUnixNano()));
     }
 
     int size() {

@@ -14,8 +14,11 @@ public final class ExitCodes {
     /** Data could not be read, a redaction warned, or the cluster is degraded. */
     public static final int PARTIAL = 3;
 
-    /** The status of the cluster is unknown. */
+    /** The status of the cluster is unknown, or a gate has too little data to decide. */
     public static final int UNKNOWN = 4;
+
+    /** A gate has found a regression. */
+    public static final int REGRESSION = 5;
 
     private ExitCodes() {}
 }

@@ -6,6 +6,7 @@ import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.NamedCsvRecord;
 
 import io.tempo.app.Outcome;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What an export from storage writes, and what it does to an existing file. */
@@ -230,5 +233,21 @@ class ExportFilesTest {
         assertThat(Path.of("../tempo-ui/src/main/ui/parts/csv.ts"))
                 .content()
                 .contains("/" + SpanCsvFile.MISREAD.pattern() + "/g");
+    }
+
+    @Test
+    void theQuickTestForApostrophesMissesNoText() {
+        Random random = new Random(Seeds.ofRun());
+        String alphabet = "0019eE-=+@\uff1d; \"\t\n\r\u2028x";
+        for (int i = 0; i < 50_000; i++) {
+            String text =
+                    random.ints(random.nextInt(6), 0, alphabet.length())
+                            .mapToObj(at -> alphabet.substring(at, at + 1))
+                            .collect(Collectors.joining());
+            if (!SpanCsvFile.mayBeMisread(text)) {
+                assertThat(text).doesNotContainPattern(SpanCsvFile.MISREAD);
+            }
+        }
+        assertThat(SpanCsvFile.mayBeMisread("GET /a-b?c=d")).isFalse();
     }
 }

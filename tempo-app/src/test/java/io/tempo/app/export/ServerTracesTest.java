@@ -1,6 +1,7 @@
 package io.tempo.app.export;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Range;
 import com.google.protobuf.ByteString;
@@ -58,6 +59,10 @@ class ServerTracesTest {
     private final Comparator<Stored> order =
             Comparator.comparingLong(Stored::startNanos).reversed().thenComparing(Stored::id);
     private String message = "";
+
+    /** A server without the route takes "batch" for an invalid ID. */
+    private int batchStatus = 400;
+
     private HttpServer server;
 
     @BeforeEach
@@ -65,6 +70,7 @@ class ServerTracesTest {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/api/search", this::search);
         server.createContext("/api/v2/traces/", this::trace);
+        server.createContext("/api/v2/traces/batch", this::refuseBatch);
         server.start();
     }
 
@@ -92,6 +98,11 @@ class ServerTracesTest {
                                                         trace.durationMs,
                                                         trace.startNanos)));
         answer(exchange, json.append("]}").toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private void refuseBatch(HttpExchange exchange) throws IOException {
+        exchange.sendResponseHeaders(batchStatus, -1);
+        exchange.close();
     }
 
     private static long parameter(String query, String name) {
@@ -159,6 +170,7 @@ class ServerTracesTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void everyTraceComesOnce(long seed) throws Exception {
         Random random = new Random(seed);
+        batchStatus = List.of(400, 422, 500).get((int) (seed % 3));
         long seconds = 1L + random.nextInt(60);
         for (int i = 0; i < 70; i++) {
             stored.add(
@@ -181,5 +193,21 @@ class ServerTracesTest {
         assertThat(export(10)).hasSize(1);
         assertThat(notices.isPartial()).isTrue();
         assertThat(warnings.toString()).contains("01 is incomplete: ", "too large");
+    }
+
+    @Test
+    void aServerThatIgnoresTheRandomOrderGivesNoSample() {
+        for (int i = 1; i <= 20; i++) {
+            stored.add(new Stored(new TraceId(0, i), (100L + i) * SECOND, 5));
+        }
+        try (TempoApi api =
+                new TempoApi(
+                        "http://localhost:" + server.getAddress().getPort(),
+                        Duration.ofMinutes(1))) {
+            ServerTraces traces = new ServerTraces(api, TraceQl.parse("{ }"), RANGE, notices);
+
+            assertThatThrownBy(() -> traces.readSample(10, new Analyser()))
+                    .hasMessageContaining("cannot draw a uniform sample");
+        }
     }
 }

@@ -7,7 +7,12 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Terminal;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.OtlpColumnAppender;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.otlp.OtlpJson;
+import io.tempo.querier.api.diff.TraceOperations;
 
 import org.junit.jupiter.api.Test;
 
@@ -55,9 +60,16 @@ class RenderingTest {
     }
 
     private static BiConsumer<JsonNode, PrintWriter> trace(int maxSpans, Terminal terminal) {
-        return (answer, out) ->
-                new Waterfall(terminal, out)
-                        .print(ID, new TraceTree(TraceSpans.of(answer.path("trace"))), maxSpans);
+        return (answer, out) -> new Waterfall(terminal, out).print(ID, new TraceTree(TraceSpans.of(operations(answer))), maxSpans);
+    }
+
+    private static TraceOperations operations(JsonNode answer) {
+        try {
+            byte[] otlp = OtlpJson.toProtobuf(answer.path("trace").toString().getBytes(StandardCharsets.UTF_8));
+            return TraceOperations.withoutAttributes(new SpanTable(OtlpColumnAppender.columnsOf(otlp)));
+        } catch (OtlpException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private static BiConsumer<JsonNode, PrintWriter> charts(int rows, Terminal terminal) {

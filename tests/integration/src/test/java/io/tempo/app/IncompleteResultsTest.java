@@ -477,7 +477,10 @@ class IncompleteResultsTest {
                 .forEach((command, arguments) -> {
                     if (!readsNothingMissing(command)) {
                         checkExit(
-                                command.equals("blocks list") ? 3 : 1, command, arguments, storage);
+                                command.matches("blocks list|analyse") ? 3 : 1,
+                                command,
+                                arguments,
+                                storage);
                     }
                 });
     }

@@ -77,6 +77,7 @@ record QueryInterfaces(
                 route("/api/v2/traces/:traceID/cause", byId + "/cause"),
                 route("/api/v2/traces/:traceID/outline", byId + "/outline"),
                 plain("/api/v2/traces/diff", " " + sides),
+                plain("/api/v2/traces/batch", " {\"traceIds\":[\"%s\",\"abc\"]}".formatted(trace)),
                 plain(
                         "/api/search",
                         few,
@@ -182,6 +183,7 @@ record QueryInterfaces(
                 entry("query tags", List.of(List.of())),
                 entry("query values", List.of(List.of(FIELD))),
                 entry("query metrics", List.of(List.of(COUNT), List.of(COUNT, "--instant"))),
+                entry("analyse", List.of(List.of())),
                 entry("export", List.of(List.of(FEW), List.of(trace))));
     }
 
@@ -194,6 +196,7 @@ record QueryInterfaces(
     static Map<String, List<String>> storageCommands(String block, Path target) {
         return Map.of(
                 "export", List.of(FEW),
+                "analyse", List.of(),
                 "blocks list", List.of(),
                 "blocks verify", List.of(),
                 "blocks inspect", List.of(block),

@@ -36,6 +36,9 @@ public final class TruncationMarks {
             "the trace exceeded max_bytes_per_trace when it was received, and its later spans were"
                     + " discarded";
 
+    /** How the message of {@link #truncatedAttributes} begins. */
+    public static final String ATTRIBUTES_TRUNCATED = "attributes were truncated";
+
     /** The id of the marker span is constant, so that marking a trace twice gives one span. */
     private static final ByteString SPAN_ID = ByteString.copyFromUtf8("TOOLARGE");
 
@@ -127,7 +130,8 @@ public final class TruncationMarks {
             return Optional.empty();
         }
         return Optional.of(
-                "attributes were truncated at max_attribute_bytes or, in microservices mode, to fit"
+                ATTRIBUTES_TRUNCATED
+                        + " at max_attribute_bytes or, in microservices mode, to fit"
                         + " into a Kafka record: "
                         + keys.stream()
                                 .limit(KEYS_NAMED)

@@ -3,28 +3,36 @@ package io.tempo.querier.api.diff;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.common.collect.Sets;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.AttributeColumns;
+import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.querier.job.TraceColumns;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Groups the spans of a trace by service and operation. The operation of a database query is its
@@ -49,8 +57,15 @@ public final class TraceOperations {
      *
      * @param failed whether its status is error or its outcome is a failure
      * @param isCall whether it is a client span, or has no children
+     * @param hasStatement whether it is a database query, whose operation is its statement
      */
-    public record NamedSpan(Span span, String operation, boolean failed, boolean isCall) {
+    public record NamedSpan(
+            Span span,
+            String service,
+            String operation,
+            boolean failed,
+            boolean isCall,
+            boolean hasStatement) {
 
         /** In hexadecimal digits. */
         public String id() {
@@ -77,37 +92,99 @@ public final class TraceOperations {
 
     /** Names the spans of one trace. */
     public TraceOperations(List<ResourceSpans> trace) {
-        List<Span> sent =
+        this(
+                new SpanTable(
+                        TraceColumns.of(
+                                TracesData.newBuilder().addAllResourceSpans(trace).build())),
                 trace.stream()
                         .flatMap(resource -> resource.getScopeSpansList().stream())
                         .flatMap(scope -> scope.getSpansList().stream())
-                        .toList();
+                        .toList());
+    }
+
+    /**
+     * Names the spans of a table with one trace. Each {@link NamedSpan#span} has only its IDs,
+     * name, kind, times and status, which takes a fraction of the memory.
+     */
+    public static TraceOperations withoutAttributes(SpanTable table) {
+        SpanColumns columns = table.columns();
+        Map<Integer, String> texts = new HashMap<>();
+        Map<List<Integer>, Status> statuses = new HashMap<>();
+        List<Span> bare = new ArrayList<>();
+        for (int span = 0; span < columns.spanCount; span++) {
+            Status status =
+                    statuses.computeIfAbsent(
+                            List.of(columns.spanStatusCode[span], columns.spanStatusMessage[span]),
+                            key ->
+                                    Status.newBuilder()
+                                            .setCodeValue(key.get(0))
+                                            .setMessage(columns.strings.text(key.get(1)))
+                                            .build());
+            bare.add(
+                    Span.newBuilder()
+                            .setSpanId(id(columns.spanId[span], columns.spanIdLength[span]))
+                            .setParentSpanId(
+                                    id(
+                                            columns.spanParentId[span],
+                                            columns.spanParentIdLength[span]))
+                            .setName(
+                                    texts.computeIfAbsent(
+                                            columns.spanName[span], columns.strings::text))
+                            .setKindValue(columns.spanKind[span])
+                            .setStartTimeUnixNano(columns.spanStartNanos[span])
+                            .setEndTimeUnixNano(
+                                    columns.spanStartNanos[span] + columns.spanDurationNanos[span])
+                            .setStatus(status)
+                            .build());
+        }
+        return new TraceOperations(table, bare);
+    }
+
+    private static ByteString id(long id, int length) {
+        return ByteString.copyFrom(Longs.toByteArray(id), 0, Math.min(Long.BYTES, length));
+    }
+
+    /** {@code sent} has the spans in the order of the table's columns. */
+    private TraceOperations(SpanTable table, List<Span> sent) {
         Set<ByteString> parents = new HashSet<>();
         sent.forEach(span -> parents.add(span.getParentSpanId()));
-        SpanTable table =
-                new SpanTable(
-                        TraceColumns.of(
-                                TracesData.newBuilder().addAllResourceSpans(trace).build()));
         OperationNamer operations = OperationNamer.of(table);
         ServiceNamer services = new ServiceNamer(table);
         IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
-        for (int i = 0; i < table.spanCount(); i++) {
-            Span span = sent.get(i);
-            NamedSpan named =
+        // The table's rows have another order, since it joins equal resources.
+        NamedSpan[] named = new NamedSpan[sent.size()];
+        for (int row = 0; row < table.spanCount(); row++) {
+            int ordinal = table.layout().spans[row];
+            Span span = sent.get(ordinal);
+            named[ordinal] =
                     new NamedSpan(
                             span,
-                            operations.of(i),
+                            ServiceNamer.nameIn(services.of(row)),
+                            operations.of(row),
                             span.getStatus().getCode() == Status.StatusCode.STATUS_CODE_ERROR
-                                    || outcomes.apply(i) == SpanOutcome.FAILED,
+                                    || outcomes.apply(row) == SpanOutcome.FAILED,
                             span.getKind() == Span.SpanKind.SPAN_KIND_CLIENT
-                                    || !parents.contains(span.getSpanId()));
-            spans.add(named);
-            Operation key = new Operation(ServiceNamer.nameIn(services.of(i)), named.operation());
-            byOperation.computeIfAbsent(key, _ -> new ArrayList<>()).add(named);
+                                    || !parents.contains(span.getSpanId()),
+                            hasStatement(table.columns(), ordinal));
+        }
+        Arrays.stream(named).filter(Objects::nonNull).forEach(spans::add);
+        for (NamedSpan span : spans) {
+            byOperation
+                    .computeIfAbsent(
+                            new Operation(span.service(), span.operation()), _ -> new ArrayList<>())
+                    .add(span);
         }
         Comparator<NamedSpan> byStart =
                 Comparator.comparingLong(one -> one.span().getStartTimeUnixNano());
         byOperation.values().forEach(some -> some.sort(byStart));
+    }
+
+    private static boolean hasStatement(SpanColumns columns, int span) {
+        AttributeColumns attributes = columns.spanAttributes;
+        return IntStream.range(attributes.start()[span], attributes.start()[span + 1])
+                .anyMatch(entry ->
+                        Conventions.STATEMENT.contains(
+                                columns.strings.text(attributes.key()[entry])));
     }
 
     /** All spans, in the order of the trace. */

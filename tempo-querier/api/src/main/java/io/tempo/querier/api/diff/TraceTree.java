@@ -8,7 +8,6 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.core.columns.SpanParents;
-import io.tempo.core.model.Conventions;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.api.diff.TraceOperations.NamedSpan;
 
@@ -146,8 +145,7 @@ record TraceTree(List<Node> nodes, List<Node> roots) {
         TraceTree tree = new TraceTree(new ArrayList<>(), new ArrayList<>());
         Map<Span, String> statements = new IdentityHashMap<>();
         for (NamedSpan named : new TraceOperations(trace).spans()) {
-            if (named.span().getAttributesList().stream()
-                    .anyMatch(one -> Conventions.STATEMENT.contains(one.getKey()))) {
+            if (named.hasStatement()) {
                 statements.put(named.span(), named.operation());
             }
         }

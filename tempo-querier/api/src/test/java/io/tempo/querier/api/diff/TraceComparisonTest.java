@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Traces;
 
 import net.jqwik.api.ForAll;
@@ -158,5 +160,16 @@ class TraceComparisonTest {
             spans.add(span(i, random.nextInt(count + 2), "n" + random.nextInt(3), i));
         }
         return List.of(service("a", spans.toArray(Span.Builder[]::new)));
+    }
+
+    @Test
+    void operationsAreRightWhenAServiceReportsInSeveralBatches() {
+        ByteString id = ByteString.copyFrom(new TraceId(0, 1).toBytes());
+        List<ResourceSpans> trace =
+                List.of(service("shop", span(1, 0, "GET /", 50).setTraceId(id)), service("cache", span(2, 1, "get", 3).setTraceId(id)), service("shop", span(3, 1, "render", 5).setTraceId(id)));
+
+        assertThat(new TraceOperations(trace).spans())
+                .map(named -> named.span().getName() + " is " + named.service() + " " + named.operation())
+                .containsExactly("GET / is shop GET /", "get is cache get", "render is shop render");
     }
 }

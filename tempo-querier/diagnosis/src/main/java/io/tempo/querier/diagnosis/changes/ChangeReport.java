@@ -46,6 +46,8 @@ public record ChangeReport(
      *     call, the share of calls that fail, or the calls per call of the parent (for a root, per
      *     minute)
      * @param after the figure in the current traces
+     * @param further the less important changes of the same operation, which {@code text} also
+     *     names
      * @param deltaMs the change in duration for a request that reaches the operation
      * @param nodes the ids of the operation's nodes in the tree
      * @param query TraceQL that finds the operation's spans
@@ -67,6 +69,7 @@ public record ChangeReport(
             String message,
             double before,
             double after,
+            List<Change> further,
             double deltaMs,
             List<Integer> nodes,
             String query,
@@ -74,6 +77,9 @@ public record ChangeReport(
             Example baselineExample,
             List<ErrorImpact.Field> shared,
             boolean usual) {}
+
+    /** One figure of an operation that has changed, with the meanings of a {@link Finding}'s. */
+    public record Change(String kind, double before, double after) {}
 
     /**
      * An error that only one of two runs has.

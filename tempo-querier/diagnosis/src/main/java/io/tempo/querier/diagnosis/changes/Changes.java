@@ -366,6 +366,14 @@ public final class Changes {
                         .orElse(""),
                 ReportNumbers.rounded(first.before()),
                 ReportNumbers.rounded(first.after()),
+                ofOperation.stream()
+                        .skip(1)
+                        .map(one ->
+                                new ChangeReport.Change(
+                                        one.kind().word(),
+                                        ReportNumbers.rounded(one.before()),
+                                        ReportNumbers.rounded(one.after())))
+                        .toList(),
                 ReportNumbers.rounded(deltas.filter(delta -> delta != 0).findFirst().orElse(0)),
                 rows.ids(first.nodes()),
                 tree.queryOf(operation),
