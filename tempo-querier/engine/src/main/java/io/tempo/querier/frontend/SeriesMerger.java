@@ -8,9 +8,11 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.Caveats;
+import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
+import io.tempo.core.traceql.metrics.SlicedSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
@@ -27,6 +29,7 @@ import io.tempo.querier.plan.TraceQlPlan;
 import io.tempo.querier.sources.Sources;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,10 +49,17 @@ final class SeriesMerger implements Merger {
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
 
+    /** Each reads the data again. That is enough for 64 slices, after the attempts with fewer. */
+    private static final int MAX_SLICE_SCANS = 70;
+
     private final QuerySession session;
     private final int maxSeries;
     private SeriesTask task;
     private PartialSeries all;
+
+    /** What the series of earlier slices of the groups take. */
+    private long keptBytes;
+
     private Optional<ScanSample> sample = Optional.empty();
     private final List<String> warningsOfSample = new ArrayList<>();
 
@@ -61,32 +71,111 @@ final class SeriesMerger implements Merger {
         this.session = session;
         this.task = task;
         this.maxSeries = maxSeries;
-        this.all = task.plan().empty(session::hold);
+        this.all = noSeries();
     }
 
     /**
-     * Answers the query. With a limit on series, groups that exceed the memory do not fail it: it
-     * begins again with fewer of them, whose values are still exact.
+     * Answers the query. With a limit on series, groups that exceed the memory are counted in
+     * slices.
      */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
-        while (true) {
-            try {
-                return count(partial);
-            } catch (SeriesLimitException | AnswerTooLargeException e) {
-                if (maxSeries == 0 || !task.plan().canHaveFewerGroups()) {
-                    throw e;
-                }
-                session.ranAgain("the series exceeded the memory");
-                task = new SeriesTask(task.query(), task.plan().request().withFewerGroups());
-                all = task.plan().empty(session::hold);
-                sample = Optional.empty();
-                warningsOfSample.clear();
+        try {
+            count(partial);
+            return finish(0, true);
+        } catch (SeriesLimitException | AnswerTooLargeException e) {
+            if (maxSeries == 0 || !task.plan().canHaveFewerGroups()) {
+                throw e;
             }
+            session.ranAgain("the series exceeded the memory");
+            return countInSlices(e);
         }
     }
 
+    /**
+     * Counts one slice after another, until the limit or the response's memory is full. All values
+     * are exact.
+     *
+     * @param tooLarge thrown if {@code topk} or {@code bottomk} would not see all groups
+     */
+    private MetricsAnswer countInSlices(RuntimeException tooLarge) throws InterruptedException {
+        SlicedSeries slices = new SlicedSeries(task.plan());
+        Set<String> notes = new LinkedHashSet<>();
+        Caveats caveats = Caveats.NONE;
+        MetricsRequest request = task.plan().request().withFewerGroups();
+        boolean isComplete = false;
+        for (int scans = MAX_SLICE_SCANS;
+                scans > 0 && !isComplete && (slices.needsAllSlices() || hasRoom(slices.series()));
+                scans--) {
+            if (slices.needsAllSlices() && request.furtherSlices() >= scans) {
+                throw tooLarge;
+            }
+            task = new SeriesTask(task.query(), request);
+            all = noSeries();
+            sample = Optional.empty();
+            warningsOfSample.clear();
+            try {
+                count(PartialAnswers.unwanted());
+            } catch (SeriesLimitException | AnswerTooLargeException e) {
+                if (!task.plan().canHaveFewerGroups()) {
+                    throw e;
+                }
+                request = request.withFewerGroups();
+                continue;
+            }
+            // The number in a note would be that of one slice.
+            slices.add(all, note -> notes.add(note.replaceFirst("\\d+ series", "series")));
+            keptBytes = slices.memoryBytes();
+            caveats = caveats.plus(caveats(false));
+            isComplete = request.furtherSlices() == 0;
+            request = request.withNextSlice();
+        }
+        List<Series> series = slices.series();
+        List<Series> shown = List.copyOf(series.subList(0, fitting(series)));
+        if (slices.needsAllSlices()
+                && (!isComplete || shown.size() < Math.min(maxSeries, series.size()))) {
+            throw tooLarge;
+        }
+        all = noSeries();
+        session.hold(shown.stream().mapToLong(SeriesMerger::responseBytes).sum());
+        if (shown.size() < maxSeries && (!isComplete || shown.size() < series.size())) {
+            caveats =
+                    Caveats.limited(
+                                    "Only %d series fit into the query's memory, and others are left out. Group by fewer attributes, filter, or use a longer step"
+                                            .formatted(shown.size()))
+                            .plus(caveats);
+        }
+        caveats = caveats(shown.size() == maxSeries).plus(caveats);
+        return new MetricsAnswer(
+                request.axis(), shown, 0, caveats, List.copyOf(notes), session.work());
+    }
+
+    private PartialSeries noSeries() {
+        return task.plan().empty(bytes -> session.hold(keptBytes + bytes));
+    }
+
+    private boolean hasRoom(List<Series> series) {
+        return series.size() < maxSeries && fitting(series) == series.size();
+    }
+
+    /** How many of the first series a response can have, by the limit and by its memory. */
+    private int fitting(List<Series> series) {
+        long room = session.maxBytes();
+        for (int i = 0; i < series.size(); i++) {
+            room -= responseBytes(series.get(i));
+            if (room < 0 || i == maxSeries) {
+                return i;
+            }
+        }
+        return series.size();
+    }
+
+    private static long responseBytes(Series series) {
+        return (long) series.values().length * Double.BYTES
+                + series.sampleCount() * Series.SAMPLE_BYTES;
+    }
+
     /** Asks the rollups, and scans what they cannot answer. */
-    private MetricsAnswer count(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+    private void count(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
 
         BlockSelection selection = session.selector().all(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
@@ -122,8 +211,9 @@ final class SeriesMerger implements Merger {
             Optional<List<PlannedJob>> withJoins = withJoins(jobs, answered, joined, partial);
             if (withJoins.isEmpty()) {
                 session.ranAgain("rollups have added up fragments of split traces");
-                all = task.plan().empty(session::hold);
-                return count(partial);
+                all = noSeries();
+                count(partial);
+                return;
             }
             jobs = withJoins.get();
         }
@@ -140,18 +230,19 @@ final class SeriesMerger implements Merger {
                 && DuplicateSources.includeRecent(DuplicateSources.find(session, times))) {
             // Asking the replicas beforehand would slow down every query of a healthy cluster.
             session.ranAgain("replicas may have stored recent spans twice");
-            all = task.plan().empty(session::hold);
-            return count(partial);
+            all = noSeries();
+            count(partial);
+            return;
         }
         if (mayRepeat && sample.isEmpty() && all.rareSides() != 0) {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
-            all = task.plan().empty(session::hold);
-            return count(partial);
+            all = noSeries();
+            count(partial);
+            return;
         }
         // Only the results tell whether compare() has sampled.
         session.planning().report(all.hasSampledSides() ? plan.withSampledSpans() : plan);
-        return finish(0, true);
     }
 
     /** The series of the traces that some jobs have. */
@@ -231,7 +322,7 @@ final class SeriesMerger implements Merger {
 
     @Override
     public long memoryBytes() {
-        return all.memoryBytes();
+        return keptBytes + all.memoryBytes();
     }
 
     @Override
@@ -266,14 +357,6 @@ final class SeriesMerger implements Merger {
                             + " (metrics.max_response_series): other series are left out, and"
                             + " values of these may be too low. Group by fewer attributes, or"
                             + " filter");
-        }
-        int halvings = task.plan().request().groupHalvings();
-        if (halvings > 0) {
-            warnings.add(
-                    "All series would exceed the query's memory, so only one in "
-                            + (1L << halvings)
-                            + " groups was counted, and topk, bottomk and comparisons see only"
-                            + " these. Group by fewer attributes, filter, or use a longer step");
         }
         return new Caveats(List.of(), warnings, all.warnings())
                 .plus(new Caveats(List.of(), all.limits(), warningsOfSample));

@@ -125,7 +125,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     public TaskKey key() {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
-        return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides, request.groupHalvings());
+        return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides, request.groupHalvings(), request.groupSlice());
     }
 
     /** A row group's part of the sample, by its part of the time range. */

@@ -65,6 +65,7 @@ final class JobCodec {
         JobMessage.Builder message = JobMessage.newBuilder().setTenant(job.tenant().value());
         switch (job.task()) {
             case SearchTask task -> message.setSearch(search(task));
+            case SeriesTask task when task.plan().request().groupSlice() > 0 -> message.setLaterSeries(series(task));
             case SeriesTask task -> message.setSeries(series(task));
             case FactTask task -> message.setRowsQuery(task.message()).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
             case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query())).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
@@ -161,6 +162,7 @@ final class JobCodec {
                 .setMaxExemplars(request.maxExemplars())
                 .setMaxBytes(request.maxBytes())
                 .setGroupHalvings(request.groupHalvings())
+                .setGroupSlice(request.groupSlice())
                 .setEncoding(PartialSeries.ENCODING).setWholeSides(task.wholeSides())
                 .build();
     }
@@ -252,6 +254,7 @@ final class JobCodec {
         return switch (message.getTaskCase()) {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
+            case LATER_SERIES -> series(message.getLaterSeries());
             case ROWS_QUERY -> rows(message);
             case JOIN_QUERY -> join(message);
             case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
@@ -325,7 +328,7 @@ final class JobCodec {
                         message.getInstant(),
                         message.getMaxExemplars(),
                         message.getMaxBytes(),
-                        message.getGroupHalvings()), message.getWholeSides());
+                        message.getGroupHalvings(), message.getGroupSlice()), message.getWholeSides());
     }
 
     private static TagNamesTask names(TagNamesMessage message) {

@@ -126,12 +126,38 @@ final class ExtremeQueriesTest {
             assertThat(answer.caveats().limited().getFirst()).contains("maximum series limit");
             assertThat(answer.series()).hasSize(10).allMatch(series -> sum(series) == 4);
             MetricsAnswer belowLimit = metrics(server, query, 2000);
-            assertThat(belowLimit.caveats().limited())
-                    .noneMatch(text -> text.contains("series limit"));
-            assertThat(belowLimit.caveats().messages())
-                    .singleElement()
-                    .asString()
-                    .containsPattern("memory.* one in \\d+ groups.*topk");
+            assertThat(belowLimit.series())
+                    .hasSize(2000)
+                    .allMatch(series -> sum(series) == 4)
+                    .map(Series::labels)
+                    .doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void topkSeesAllGroupsOrFailsIfTheyExceedTheMemory() throws Exception {
+        // The operations 0 to 2 have 4, 3 and 2 spans, and all others one.
+        write(
+                3006,
+                (i, span) ->
+                        span.name("op" + (i < 3000 ? i : i < 3003 ? 0 : i < 3005 ? 1 : 2))
+                                .time(START + HOUR + 1, 5));
+        kit.wire = Wire::to;
+        String counts = "{ } | count_over_time() by (name)";
+        try (IndexKit.Server server = kit.server()) {
+            MetricsAnswer top = metrics(server, counts + " | topk(3) | bottomk(2) > 0", 10);
+            MetricsAnswer shares =
+                    metrics(server, "(" + counts + ") / ({ } | count_over_time())", 5000);
+
+            assertThat(top.caveats().messages()).isEmpty();
+            assertThat(top.series()).map(ExtremeQueriesTest::sum).containsExactly(3.0, 2.0);
+            assertThat(shares.caveats().messages()).isEmpty();
+            assertThat(shares.series())
+                    .hasSize(3000)
+                    .map(ExtremeQueriesTest::sum)
+                    .contains(4.0 / 3006);
+            assertThatThrownBy(() -> metrics(server, "(" + counts + " | topk(3)) * 2", 10))
+                    .isInstanceOf(SeriesLimitException.class);
         }
     }
 

@@ -15,6 +15,7 @@ import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.MetricsMath;
 import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.PostStage;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.QueryBody;
 import io.tempo.core.traceql.TraceQlException;
@@ -107,10 +108,21 @@ public final class MetricsPlan {
         return units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare);
     }
 
-    /** Whether {@link MetricsRequest#withFewerGroups} would need less memory. */
+    /** Whether {@link MetricsRequest#withFewerGroups} would need less memory, and its slices can be {@linkplain SlicedSeries combined}. */
     public boolean canHaveFewerGroups() {
+        // An operand's topk would have to see all slices before the arithmetic.
+        boolean ranksOperand = body instanceof MetricsMath math && ranks(math.expression());
         return request.groupHalvings() < MetricsRequest.MAX_HALVINGS
+                && !ranksOperand
                 && units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.OverTime over && !over.by().isEmpty());
+    }
+
+    private static boolean ranks(MetricsExpression expression) {
+        return switch (expression) {
+            case MetricsQuery query -> query.postStages().stream().anyMatch(PostStages::ranks);
+            case MetricsOperation operation -> ranks(operation.left()) || ranks(operation.right());
+            case MetricsConstant _ -> false;
+        };
     }
 
     /** Whether {@code compare} has a time range for its selection that overlaps these unix nanoseconds. */
@@ -342,13 +354,23 @@ public final class MetricsPlan {
 
     /** Likewise; {@code notes} gets a message for each {@code +} and {@code -} that drops series. */
     public List<Series> finish(PartialSeries merged, Consumer<String> notes) {
-        List<PointSeries> points =
-                switch (body) {
-                    case Pipeline pipeline -> throw new IllegalStateException(pipeline.text());
-                    case MetricsQuery query -> finish(query, merged, notes);
-                    case MetricsMath math ->
-                            PostStages.apply(finish(math.expression(), merged, notes), math.postStages());
-                };
+        return toSeries(PostStages.apply(beforePostStages(merged, notes), postStages()));
+    }
+
+    /** The stages at the end of the whole query. */
+    List<PostStage> postStages() {
+        return switch (body) {
+            case Pipeline pipeline -> throw new IllegalStateException(pipeline.text());
+            case MetricsQuery query -> query.postStages();
+            case MetricsMath math -> math.postStages();
+        };
+    }
+
+    List<PointSeries> beforePostStages(PartialSeries merged, Consumer<String> notes) {
+        return body instanceof MetricsMath math ? finish(math.expression(), merged, notes) : merged.unit(0).finish();
+    }
+
+    List<Series> toSeries(List<PointSeries> points) {
         List<Series> series = new ArrayList<>(points.size());
         for (PointSeries one : points) {
             if (!one.isEmpty()) {

@@ -9,22 +9,33 @@ import static java.util.Objects.requireNonNull;
  * @param instant whether one value for the whole time is asked for; the axis then has one interval
  * @param maxExemplars exemplars of an answer; hints may ask for fewer, never more
  * @param maxBytes heap bytes that the series of one partial result may take
- * @param groupHalvings only one in 2<sup>n</sup> groups is counted, chosen by the hash of its labels
+ * @param groupHalvings the groups are divided into 2<sup>n</sup> slices by the hash of their labels
+ * @param groupSlice the only slice that is counted, from 0
  */
 public record MetricsRequest(
-        TimeAxis axis, boolean instant, int maxExemplars, long maxBytes, int groupHalvings) {
+        TimeAxis axis, boolean instant, int maxExemplars, long maxBytes, int groupHalvings, int groupSlice) {
 
     /** The most {@link #groupHalvings}. */
     public static final int MAX_HALVINGS = 24;
 
     /** A request for all groups. */
     public MetricsRequest(TimeAxis axis, boolean instant, int maxExemplars, long maxBytes) {
-        this(axis, instant, maxExemplars, maxBytes, 0);
+        this(axis, instant, maxExemplars, maxBytes, 0, 0);
     }
 
-    /** The same for a quarter of its groups. */
+    /** The same for the first quarter of its groups. */
     public MetricsRequest withFewerGroups() {
-        return new MetricsRequest(axis, instant, maxExemplars, maxBytes, groupHalvings + 2);
+        return new MetricsRequest(axis, instant, maxExemplars, maxBytes, groupHalvings + 2, 4 * groupSlice);
+    }
+
+    /** How many slices of this size follow its own. */
+    public int furtherSlices() {
+        return (1 << groupHalvings) - 1 - groupSlice;
+    }
+
+    /** The same for the next slice of groups. */
+    public MetricsRequest withNextSlice() {
+        return new MetricsRequest(axis, instant, maxExemplars, maxBytes, groupHalvings, groupSlice + 1);
     }
 
     /**
@@ -33,7 +44,7 @@ public record MetricsRequest(
      */
     public MetricsRequest {
         requireNonNull(axis, "axis");
-        if (maxExemplars < 0 || maxBytes < 0 || groupHalvings < 0) {
+        if (maxExemplars < 0 || maxBytes < 0 || groupHalvings < 0 || groupSlice < 0) {
             throw new IllegalArgumentException("limits of a metrics query must not be negative");
         }
         if (instant && axis.intervals() != 1) {

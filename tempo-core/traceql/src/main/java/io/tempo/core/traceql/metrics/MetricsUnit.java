@@ -69,8 +69,10 @@ record MetricsUnit(
 
     /** Whether a group is counted; see {@link MetricsRequest#groupHalvings}. */
     boolean counts(SeriesKey group) {
+        // In arithmetic, a series without groups is the partner of those of every slice.
         return request.groupHalvings() == 0
-                || Long.numberOfLeadingZeros(group.stableHash()) >= request.groupHalvings();
+                || (function instanceof MetricsFunction.OverTime over && over.by().isEmpty())
+                || group.stableHash() >>> (Long.SIZE - request.groupHalvings()) == request.groupSlice();
     }
 
     /** For each span a time in its interval; the exact start if exemplars may show it. */

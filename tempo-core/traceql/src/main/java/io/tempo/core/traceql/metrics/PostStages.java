@@ -11,6 +11,11 @@ final class PostStages {
 
     private PostStages() {}
 
+    /** Whether what a stage keeps of a series depends on the other series. */
+    static boolean ranks(PostStage stage) {
+        return !(stage instanceof PostStage.Comparison);
+    }
+
     static List<PointSeries> apply(List<PointSeries> series, List<PostStage> stages) {
         List<PointSeries> result = series;
         for (PostStage stage : stages) {
