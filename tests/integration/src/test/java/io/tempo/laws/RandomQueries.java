@@ -55,8 +55,7 @@ final class RandomQueries {
 
     Query search() {
         isExact = true;
-        String text = choose.oneIn(20) ? relatedPipelines() : pipeline();
-        return query(text, "details=true", "order=`duration`", "order=`random`", "excerpt=5");
+        return query(pipeline(), "details=true", "order=`duration`", "order=`random`", "excerpt=5");
     }
 
     Query metrics() {
@@ -142,10 +141,6 @@ final class RandomQueries {
                 .collect(joining(", "));
     }
 
-    private String relatedPipelines() {
-        return "(%s | %s) %s (%s)".formatted(filter(), aggregateFilter(), relation(), pipeline());
-    }
-
     private String pipeline() {
         StringBuilder text = new StringBuilder(choose.oneIn(25) ? stage() : spanset(2));
         while (choose.oneIn(3)) {
@@ -186,6 +181,9 @@ final class RandomQueries {
     private String spanset(int depth) {
         if (depth == 0 || !choose.oneIn(3)) {
             return filter();
+        }
+        if (choose.oneIn(4)) {
+            return "(%s | %s)".formatted(spanset(depth - 1), stage());
         }
         return "(%s %s %s)".formatted(spanset(depth - 1), relation(), spanset(depth - 1));
     }

@@ -119,9 +119,9 @@ final class CanonicalText {
                 out.append(" }");
             }
             case SpansetOperation operation -> {
-                spansetOperand(operation.left());
+                spansetOperand(operation.left(), operation.right());
                 out.append(' ').append(operation.operator().symbol()).append(' ');
-                spansetOperand(operation.right());
+                spansetOperand(operation.right(), operation.left());
             }
             case WrappedPipeline wrapped -> {
                 out.append('(');
@@ -147,14 +147,21 @@ final class CanonicalText {
         }
     }
 
-    private void spansetOperand(SpansetExpression operand) {
-        if (operand instanceof SpansetOperation) {
+    /** Tempo accepts a filter beside a pipeline only in parentheses. */
+    private void spansetOperand(SpansetExpression operand, SpansetExpression other) {
+        if (operand instanceof SpansetOperation || (operand instanceof SpansetFilter && hasPipeline(other))) {
             out.append('(');
             stage(operand);
             out.append(')');
         } else {
             stage(operand);
         }
+    }
+
+    private static boolean hasPipeline(SpansetExpression expression) {
+        return expression instanceof SpansetOperation both
+                ? hasPipeline(both.left()) || hasPipeline(both.right())
+                : expression instanceof WrappedPipeline;
     }
 
     private void scalar(ScalarExpression expression) {

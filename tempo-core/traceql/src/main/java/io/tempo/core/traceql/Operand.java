@@ -12,25 +12,12 @@ sealed interface Operand {
     /** Named in messages. */
     String describe();
 
-    /**
-     * A plain spanset expression.
-     *
-     * @param grouped whether it stands in parentheses
-     */
-    record Spanset(SpansetExpression expression, boolean grouped, Position at) implements Operand {
+    /** Filters and pipelines in parentheses, alone or joined by operators. */
+    record Spanset(SpansetExpression expression, Position at) implements Operand {
 
         @Override
         public String describe() {
             return "a spanset";
-        }
-    }
-
-    /** A pipeline in parentheses, or such joined by operators. */
-    record Wrapped(SpansetExpression expression, Position at) implements Operand {
-
-        @Override
-        public String describe() {
-            return "a pipeline in parentheses";
         }
     }
 

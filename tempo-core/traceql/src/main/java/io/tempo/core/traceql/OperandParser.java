@@ -8,20 +8,17 @@ import io.tempo.core.traceql.ScalarExpression.ScalarLiteral;
 import io.tempo.core.traceql.ScalarExpression.ScalarOperation;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
-import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Parses what stands outside of braces between {@code |}: operands of six kinds, joined by
+ * Parses what stands outside of braces between {@code |}: operands of five kinds, joined by
  * operators. The kind of the left operand says which operators may follow and which kinds may stand
  * on their right:
  *
  * <ul>
- *   <li>spansets are joined with spansets
- *   <li>pipelines in parentheses with pipelines in parentheses, and there every spanset in
- *       parentheses is one
+ *   <li>spansets are joined with spansets; a pipeline in parentheses is one
  *   <li>numbers with numbers: constants with constants (folded here) and with any other, aggregates
  *       with aggregates, aggregates of pipelines with such, metrics with metrics
  * </ul>
@@ -42,7 +39,7 @@ final class OperandParser {
 
     /** Parses operands and operators, as far as they go together. */
     Operand expression() {
-        return expression(LOOSEST, false);
+        return expression(LOOSEST);
     }
 
     /** Parses {@code { ... }}. */
@@ -58,12 +55,12 @@ final class OperandParser {
         return new SpansetFilter(expression, open.at());
     }
 
-    private Operand expression(int minLevel, boolean wrapped) {
-        Operand left = wrapped ? wrappedOperand() : operand();
+    private Operand expression(int minLevel) {
+        Operand left = operand();
         int height = cursor.height();
         while (true) {
             Token token = cursor.peek();
-            boolean spans = left instanceof Operand.Spanset || left instanceof Operand.Wrapped;
+            boolean spans = left instanceof Operand.Spanset;
             int level = spans ? spansetLevel(token) : arithmeticLevel(token);
             if (level < minLevel) {
                 cursor.setHeight(height, token.at());
@@ -71,7 +68,7 @@ final class OperandParser {
             }
             cursor.next();
             if (spans) {
-                Operand right = expression(level + 1, left instanceof Operand.Wrapped);
+                Operand right = expression(level + 1);
                 left = join(left, SpansetOperator.ofSymbol(token.text()), right);
             } else {
                 Operator operator = Operator.ofSymbol(token.text());
@@ -84,10 +81,10 @@ final class OperandParser {
 
     private Operand rightSide(Operator operator, int level, Token token) {
         if (operator != Operator.POWER) {
-            return expression(level + 1, false);
+            return expression(level + 1);
         }
         cursor.enter(token);
-        Operand right = expression(level, false);
+        Operand right = expression(level);
         cursor.leave();
         return right;
     }
@@ -116,7 +113,7 @@ final class OperandParser {
             case SYMBOL -> {
                 switch (token.text()) {
                     case "{" -> {
-                        return new Operand.Spanset(spansetFilter(), false, token.at());
+                        return new Operand.Spanset(spansetFilter(), token.at());
                     }
                     case "(" -> {
                         return parser.group();
@@ -141,21 +138,6 @@ final class OperandParser {
             case IDENTIFIER, INTRINSIC_SCOPE, ATTRIBUTE, STRING, ERROR, END -> {}
         }
         throw cursor.unexpected("'{', '(', a number or an aggregate such as count()");
-    }
-
-    /** Where only a pipeline in parentheses may stand, a spanset in parentheses is one too. */
-    private Operand wrappedOperand() {
-        if (!cursor.isSymbol("(")) {
-            throw cursor.unexpected(
-                    "'(': beside a pipeline in parentheses each operand needs them");
-        }
-        Operand group = parser.group();
-        if (group instanceof Operand.Spanset(SpansetExpression expression, _, Position at)) {
-            Pipeline pipeline = new Pipeline(List.of(expression), at);
-            cursor.setHeight(cursor.height() + 1, at);
-            return new Operand.Wrapped(new WrappedPipeline(pipeline, at), at);
-        }
-        return group;
     }
 
     private Operand negated() {
@@ -196,22 +178,9 @@ final class OperandParser {
     }
 
     private Operand join(Operand left, SpansetOperator operator, Operand right) {
-        if (left instanceof Operand.Spanset(SpansetExpression l, _, Position at)
-                && right instanceof Operand.Spanset(SpansetExpression r, _, _)) {
-            return new Operand.Spanset(new SpansetOperation(operator, l, r, at), false, at);
-        }
-        if (left instanceof Operand.Wrapped(SpansetExpression l, Position at)
-                && right instanceof Operand.Wrapped(SpansetExpression r, _)) {
-            Optional<SpansetExpression> plainLeft = plain(l);
-            Optional<SpansetExpression> plainRight = plain(r);
-            if (plainLeft.isPresent() && plainRight.isPresent()) {
-                // The same as the operation in one pair of parentheses.
-                SpansetExpression both =
-                        new SpansetOperation(operator, plainLeft.get(), plainRight.get(), at);
-                Pipeline pipeline = new Pipeline(List.of(both), at);
-                return new Operand.Wrapped(new WrappedPipeline(pipeline, at), at);
-            }
-            return new Operand.Wrapped(new SpansetOperation(operator, l, r, at), at);
+        if (left instanceof Operand.Spanset(SpansetExpression l, Position at)
+                && right instanceof Operand.Spanset(SpansetExpression r, _)) {
+            return new Operand.Spanset(new SpansetOperation(operator, l, r, at), at);
         }
         throw cursor.error(
                 right.at(),
@@ -221,15 +190,6 @@ final class OperandParser {
                         + operator
                         + "', as on its left, found "
                         + right.describe());
-    }
-
-    /** The content of parentheses around nothing but spansets. */
-    private static Optional<SpansetExpression> plain(SpansetExpression wrapped) {
-        return wrapped instanceof WrappedPipeline(Pipeline(List<Stage> stages, _), _)
-                        && stages.size() == 1
-                        && stages.getFirst() instanceof SpansetExpression expression
-                ? Optional.of(expression)
-                : Optional.empty();
     }
 
     private Operand arithmetic(Operand left, Operator operator, Operand right, Token token) {
@@ -271,11 +231,7 @@ final class OperandParser {
             case Operand.Scalar(ScalarExpression expression, _, _) -> Optional.of(expression);
             case Operand.Constant(Static value, Position at) ->
                     Optional.of(new ScalarLiteral(value, at));
-            case Operand.Spanset _,
-                    Operand.Wrapped _,
-                    Operand.PipelineScalar _,
-                    Operand.Metrics _ ->
-                    Optional.empty();
+            case Operand.Spanset _, Operand.PipelineScalar _, Operand.Metrics _ -> Optional.empty();
         };
     }
 
@@ -288,7 +244,7 @@ final class OperandParser {
                 }
                 yield new MetricsConstant(value, at);
             }
-            case Operand.Spanset _, Operand.Wrapped _, Operand.Scalar _, Operand.PipelineScalar _ ->
+            case Operand.Spanset _, Operand.Scalar _, Operand.PipelineScalar _ ->
                     throw cursor.error(
                             token,
                             "a metrics query is combined with metrics queries and numbers, not with"

@@ -66,14 +66,6 @@ final class Parser {
         }
         Operand head = operands.expression();
         return switch (head) {
-            case Operand.Wrapped(SpansetExpression expression, Position at) -> {
-                if (cursor.isSymbol("|")) {
-                    throw cursor.error(
-                            cursor.peek(),
-                            "operators between pipelines end the query, no stage may follow them");
-                }
-                yield new Pipeline(List.of(expression), at);
-            }
             case Operand.PipelineScalar scalar ->
                     new Pipeline(List.of(pipelineComparison(scalar)), scalar.at());
             case Operand.Metrics(MetricsExpression expression, Position at) ->
@@ -122,12 +114,12 @@ final class Parser {
         } else {
             Operand head = operands.expression();
             switch (head) {
-                case Operand.Wrapped _, Operand.PipelineScalar _, Operand.Metrics _ -> {
+                case Operand.PipelineScalar _, Operand.Metrics _ -> {
                     return head;
                 }
-                case Operand.Spanset(SpansetExpression expression, _, _) -> {
+                case Operand.Spanset(SpansetExpression expression, _) -> {
                     if (cursor.isSymbol(")")) {
-                        return new Operand.Spanset(expression, true, at);
+                        return new Operand.Spanset(expression, at);
                     }
                 }
                 case Operand.Scalar(ScalarExpression expression, _, _) -> {
@@ -146,7 +138,7 @@ final class Parser {
         cursor.setHeight(cursor.height() + 1, at);
         return switch (pipeline(first, true)) {
             case Ending.Spans(Pipeline pipeline) ->
-                    new Operand.Wrapped(new WrappedPipeline(pipeline, at), at);
+                    new Operand.Spanset(new WrappedPipeline(pipeline, at), at);
             case Ending.Number(PipelineAggregate aggregate) ->
                     new Operand.PipelineScalar(aggregate, at);
             case Ending.Series(MetricsQuery query) -> new Operand.Metrics(query, at);
@@ -237,7 +229,7 @@ final class Parser {
     /** Makes a stage of an operand, with the comparison behind it. */
     private Stage stage(Operand operand) {
         return switch (operand) {
-            case Operand.Spanset(SpansetExpression expression, _, _) -> expression;
+            case Operand.Spanset(SpansetExpression expression, _) -> expression;
             case Operand.Scalar(ScalarExpression expression, _, Position at) -> {
                 Operator operator = comparison(operand);
                 int height = cursor.height();
@@ -252,7 +244,7 @@ final class Parser {
                 }
                 yield filter(operator, new ScalarLiteral(value, at), 1, right, at);
             }
-            case Operand.Wrapped _, Operand.PipelineScalar _, Operand.Metrics _ ->
+            case Operand.PipelineScalar _, Operand.Metrics _ ->
                     throw cursor.error(
                             operand.at(),
                             operand.describe()
@@ -269,10 +261,7 @@ final class Parser {
                     new ScalarFilter(operator, left, expression, at);
             case Operand.Constant(Static value, Position place) ->
                     new ScalarFilter(operator, left, new ScalarLiteral(value, place), at);
-            case Operand.Spanset _,
-                    Operand.Wrapped _,
-                    Operand.PipelineScalar _,
-                    Operand.Metrics _ ->
+            case Operand.Spanset _, Operand.PipelineScalar _, Operand.Metrics _ ->
                     throw cursor.error(
                             right.at(),
                             "an aggregate is compared with a constant or an aggregate, not with "
@@ -291,7 +280,7 @@ final class Parser {
             case Operand.Constant(Static value, Position at) ->
                     new ScalarFilter(
                             operator, left.expression(), new ScalarLiteral(value, at), left.at());
-            case Operand.Spanset _, Operand.Wrapped _, Operand.Scalar _, Operand.Metrics _ ->
+            case Operand.Spanset _, Operand.Scalar _, Operand.Metrics _ ->
                     throw cursor.error(
                             right.at(),
                             left.describe()

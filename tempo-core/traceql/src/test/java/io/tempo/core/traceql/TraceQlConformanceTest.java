@@ -29,6 +29,9 @@ class TraceQlConformanceTest {
     /** What the language reserves for later, and is answered here. */
     private static final Set<Integer> ANSWERED = Set.of(41, 64);
 
+    /** Examples that Tempo does not parse, since it restricts where a pipeline in parentheses may stand. */
+    private static final Set<Integer> WITH_PIPELINES_AS_OPERANDS = Set.of(76, 77, 79);
+
     /**
      * A case of {@code language.txt}.
      *
@@ -157,7 +160,13 @@ class TraceQlConformanceTest {
     void agreesOnTheExamples(int number, String outcome, String query) {
         switch (outcome) {
             case "ok" -> assertAccepted(query);
-            case "parse" -> assertThat(refusal(query)).contains(Kind.PARSE);
+            case "parse" -> {
+                if (WITH_PIPELINES_AS_OPERANDS.contains(number)) {
+                    assertAccepted(query);
+                } else {
+                    assertThat(refusal(query)).contains(Kind.PARSE);
+                }
+            }
             case "invalid" -> assertThat(refusal(query)).contains(Kind.VALIDATION);
             case "unsup" -> {
                 if (ANSWERED.contains(number)) {

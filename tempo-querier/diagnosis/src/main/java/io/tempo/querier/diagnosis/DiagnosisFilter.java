@@ -12,7 +12,6 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
-import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetOperator;
 import io.tempo.core.traceql.Stage;
@@ -74,71 +73,41 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
 
     /**
      * Returns a query that finds the spans that pass {@code filter} anywhere in the selected
-     * traces, and then applies more pipeline stages to them. If this filter's query has stages of
-     * its own, TraceQL's grammar cannot express that exactly. The result then also has the spans
-     * that this filter's query matches.
+     * traces, and then applies more pipeline stages to them.
      *
      * @param stages "", or stages that each begin with {@code |}
-     * @throws TraceQlException if this filter's query cannot be combined with another
      */
     public DiagnosisFilter spans(String filter, String stages) {
-        if (isEverything()) {
-            return withQuery(filter + stages);
+        List<Stage> own = ((Pipeline) TraceQl.parse(query).body()).stages();
+        StringJoiner spans = new StringJoiner(" | ", "", stages);
+        List<Stage> leading = own.stream().takeWhile(DiagnosisFilter::keepsWholeTraces).toList();
+        leading.stream()
+                .map(Stage::text)
+                .filter(stage -> !stage.equals(CANONICAL_ALL))
+                .forEach(spans::add);
+        if (leading.size() < own.size()) {
+            String rest =
+                    own.stream().skip(leading.size()).map(Stage::text).collect(joining(" | "));
+            spans.add("((%s) && %s)".formatted(rest, filter));
         }
-        if (TraceQl.parse(query).body() instanceof Pipeline(List<Stage> own, _)
-                && own.size() > 1
-                && excludesTraces(own.getFirst())) {
-            String rest = own.stream().skip(1).map(Stage::text).collect(joining(" | "));
-            String spans =
-                    own.getFirst().text() + " | " + withQuery(rest).spans(filter, stages).query;
-            if (parses(spans)) {
-                return withQuery(spans);
-            }
-        }
-        for (String form : List.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")) {
-            String spans = form.formatted(operand(), filter, stages);
-            if (parses(spans)) {
-                return withQuery(spans);
-            }
-        }
-        throw new TraceQlException(
-                TraceQlException.Kind.UNSUPPORTED,
-                new Position(1, 1, 1),
-                "this query cannot be combined with another: write it as one pipeline, such as"
-                        + " { … } | count() > 1");
+        return withQuery(spans.add(filter).toString());
     }
 
     /**
      * Returns a query that applies a filter and more stages only to the spans that this filter's
-     * query keeps. If no stage can follow that query, it falls back to {@link #spans(String,
-     * String)}.
+     * query keeps.
      */
     public DiagnosisFilter keptSpans(String filter, String stages) {
-        String piped = query + " | " + filter + stages;
-        return parses(piped) ? withQuery(piped) : spans(filter, stages);
+        return withQuery((isEverything() ? "" : query + " | ") + filter + stages);
     }
 
-    /**
-     * Returns a query for the same traces, if possible without stages. Typed words with a filter
-     * are {@code ({a} && { }) | {b}}, which finds the traces of {@code {a} && {b}}.
-     */
-    private String operand() {
-        if (!(TraceQl.parse(query).body() instanceof Pipeline(List<Stage> stages, _))
-                || stages.size() == 1
-                || !(stages.getLast() instanceof SpansetFilter last)) {
-            return query;
-        }
-        StringJoiner filters = new StringJoiner(" && ");
-        for (Stage stage : stages.subList(0, stages.size() - 1)) {
-            if (!(stage instanceof SpansetOperation both
-                    && both.operator() == SpansetOperator.AND
-                    && both.left() instanceof SpansetFilter anywhere
-                    && both.right().text().equals(CANONICAL_ALL))) {
-                return query;
-            }
-            filters.add(anywhere.text());
-        }
-        return filters.add(last.text()).toString();
+    /** Whether a stage keeps all spans of the traces that it finds, as that of typed words does. */
+    private static boolean keepsWholeTraces(Stage stage) {
+        return stage.text().equals(CANONICAL_ALL)
+                || excludesTraces(stage)
+                || (stage instanceof SpansetOperation both
+                        && both.operator() == SpansetOperator.AND
+                        && both.right().text().equals(CANONICAL_ALL));
     }
 
     /** Whether a stage is that of a typed negation, which keeps all spans of the other traces. */
@@ -149,15 +118,6 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
                 && unwanted.right().text().equals(CANONICAL_ALL)
                 && outer.right() instanceof SpansetOperation inner
                 && inner.left().text().equals(unwanted.text());
-    }
-
-    private static boolean parses(String query) {
-        try {
-            TraceQl.parse(query);
-            return true;
-        } catch (TraceQlException e) {
-            return false;
-        }
     }
 
     /**
@@ -278,13 +238,6 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     /** Returns the length of the time range in seconds; at least 1. */
     public long seconds() {
         return Math.max(1, endSeconds - startSeconds);
-    }
-
-    /**
-     * Returns whether a metrics function can be appended to the query that {@link #spans} returns.
-     */
-    public boolean canBeCounted() {
-        return parses("((" + operand() + ") && { }) | { } | count_over_time()");
     }
 
     /** Returns whether the two time ranges share more than a boundary. */

@@ -144,7 +144,13 @@ public final class IndexPredicates {
                 }
                 yield operator == SpansetOperator.OR ? anyOf(both) : allOf(both);
             }
-            case SpansetExpression.WrappedPipeline _ -> failing();
+            case SpansetExpression.WrappedPipeline(Pipeline inner, _) ->
+                    // An operator fails on an operand with several groups.
+                    canFail(inner)
+                                    || inner.stages().stream()
+                                            .anyMatch(Stage.GroupBy.class::isInstance)
+                            ? failing()
+                            : of(inner);
         };
     }
 

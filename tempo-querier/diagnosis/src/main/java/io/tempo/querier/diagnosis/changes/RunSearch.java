@@ -10,7 +10,6 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 
@@ -156,22 +155,16 @@ public final class RunSearch {
         return count(time.withQuery(roots), "join=false") >= MAX_TRACES;
     }
 
-    /** Counts the spans of a filter; 0 if TraceQL cannot count them. */
+    /** Counts the spans of a filter. */
     private double count(DiagnosisFilter spans, String hint) throws InterruptedException {
         String query = spans.query() + " | count_over_time() with (" + hint + ")";
-        if (!TraceQl.isValid(query)) {
-            return 0;
-        }
         return session.metrics(query, spans.instant()).series().stream()
                 .flatMapToDouble(series -> Arrays.stream(series.values()))
                 .sum();
     }
 
     private DiagnosisFilter spans(String condition, String stages) {
-        String wanted = "{ " + condition + " }";
-        return filter.isEverything()
-                ? filter.spans(wanted, stages)
-                : filter.keptSpans(wanted, stages);
+        return filter.keptSpans("{ " + condition + " }", stages);
     }
 
     /** Adds the newest traces with such spans to their runs, and returns whether these were all. */

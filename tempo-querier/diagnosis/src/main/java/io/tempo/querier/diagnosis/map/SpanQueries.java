@@ -13,12 +13,6 @@ final class SpanQueries {
      * @param stages pipeline stages to append to the filter, each beginning with {@code |}
      */
     static DiagnosisFilter where(DiagnosisFilter traces, String condition, String stages) {
-        String filter = "{ " + condition + " }";
-        // Look at all spans of the selected traces if TraceQL can express that. If the user's query
-        // has several pipeline stages, it cannot, and only the spans that the query returns are
-        // looked at.
-        return traces.canBeCounted()
-                ? traces.spans(filter, stages)
-                : traces.keptSpans(filter, stages);
+        return traces.spans("{ " + condition + " }", stages);
     }
 }

@@ -71,7 +71,6 @@ class ErrorGroupsTest {
         Group group =
                 source.ask(traces -> ErrorGroups.report(traces, typed, 10)).groups().getFirst();
         assertThat(source.count(group.query() + " | count() = 1")).isEqualTo(4);
-        assertThat(typed.canBeCounted()).isTrue();
     }
 
     private int tracesOf(Group group) {
