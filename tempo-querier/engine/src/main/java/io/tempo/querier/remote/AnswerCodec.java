@@ -88,7 +88,8 @@ final class AnswerCodec {
                 done.setValues(list);
             }
             case Answer.Series series ->
-                    done.setSeries(ByteString.copyFrom(series.series().toBytes()));
+                    done.setSeries(ByteString.copyFrom(series.series().baseBytes()))
+                            .setFloatBuckets(ByteString.copyFrom(series.series().floatBucketBytes()));
             case Answer.Rows rows -> done.setRowsResult(FactResultCodec.encode(query.orElseThrow(), rows.rows()));
             case Answer.Joined joined -> done.setJoinResult(JoinCodec.encode(joined.result()));
             case Answer.Selection selection -> done.setSelection(IndexAnswerCodec.encode(selection));
@@ -225,7 +226,7 @@ final class AnswerCodec {
                     throw new IllegalArgumentException("unexpected series in the result of another task");
                 }
                 yield new Answer.Series(
-                        PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
+                        PartialSeries.fromBytes(task.plan(), done.getSeries().concat(done.getFloatBuckets()).toByteArray()));
             }
             case ROWS_RESULT -> rows(done);
             case JOIN_RESULT -> joined(done);

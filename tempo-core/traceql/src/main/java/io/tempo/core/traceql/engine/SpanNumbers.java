@@ -15,6 +15,15 @@ import java.util.Arrays;
  */
 public abstract class SpanNumbers {
 
+    /** The bucket of a span without a number. */
+    public static final int NO_EXPONENT = Integer.MIN_VALUE;
+
+    /** The bucket of floats up to 0, which is below that of the least positive one. Its power of two is 0. */
+    public static final int MIN_EXPONENT = -1075;
+
+    /** The bucket of floats above 2<sup>1023</sup>. Its power of two is infinite. */
+    public static final int MAX_EXPONENT = Double.MAX_EXPONENT + 1;
+
     private static final double NANOS_PER_SECOND = 1e9;
 
     /** Only in this package. */
@@ -38,8 +47,8 @@ public abstract class SpanNumbers {
      * {@code e} holds what is above 2<sup>e-1</sup> and at most 2<sup>e</sup>.
      *
      * @param count how many of {@code spans}
-     * @param exponents where they go; 0 for all values up to 1, and 63 for all above 2<sup>62</sup>;
-     *     -1 where a span has no number
+     * @param exponents where they go. Integers and durations have 0 if they are at most 1; floats have {@link
+     *     #MIN_EXPONENT} to {@link #MAX_EXPONENT}
      */
     public abstract void loadExponents(int[] spans, int count, int[] exponents);
 
@@ -96,11 +105,14 @@ public abstract class SpanNumbers {
         return value < 2 ? 0 : Long.SIZE - Long.numberOfLeadingZeros(value - 1);
     }
 
-    /** The bucket of a value, as {@link #loadExponents} gives it. */
+    /** The bucket of a float, as {@link #loadExponents} gives it. */
     public static int exponentOfFloat(double value) {
-        return Double.isNaN(value)
-                ? -1
-                : Math.min(Long.SIZE - 1, Math.getExponent(Math.nextDown(Math.max(1, value))) + 1);
+        if (!(value > 0)) {
+            return Double.isNaN(value) ? NO_EXPONENT : MIN_EXPONENT;
+        }
+        return value < 2 * Double.MIN_NORMAL
+                ? exponentOfFloat(Math.scalb(value, Long.SIZE)) - Long.SIZE
+                : Math.getExponent(Math.nextDown(value)) + 1;
     }
 
     private static final class Nothing extends SpanNumbers {
@@ -112,7 +124,7 @@ public abstract class SpanNumbers {
 
         @Override
         public void loadExponents(int[] spans, int count, int[] exponents) {
-            Arrays.fill(exponents, 0, count, -1);
+            Arrays.fill(exponents, 0, count, NO_EXPONENT);
         }
     }
 
@@ -193,7 +205,7 @@ public abstract class SpanNumbers {
                         switch (type) {
                             case ValueType.INT -> exponent(bits);
                             case ValueType.DOUBLE -> exponentOfFloat(Double.longBitsToDouble(bits));
-                            default -> -1;
+                            default -> NO_EXPONENT;
                         };
             }
         }
@@ -245,7 +257,7 @@ public abstract class SpanNumbers {
                 exponents[i] =
                         cell.type == Type.INT || cell.type == Type.DURATION
                                 ? exponent(cell.bits)
-                                : cell.type == Type.FLOAT ? exponentOfFloat(cell.number()) : -1;
+                                : cell.type == Type.FLOAT ? exponentOfFloat(cell.number()) : NO_EXPONENT;
             }
         }
     }

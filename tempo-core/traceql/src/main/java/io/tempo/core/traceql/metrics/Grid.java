@@ -96,6 +96,20 @@ final class Grid {
         filled.write(out);
     }
 
+    /** Writes the sum of some rows of counts as one row. */
+    void writeSum(int[] some, CodedOutputStream out) throws IOException {
+        if (some.length == 1) {
+            write(some[0], out);
+            return;
+        }
+        double[] sum = new double[intervals];
+        for (int row : some) {
+            Arrays.setAll(sum, i -> sum[i] + cells[start(row) + i]);
+        }
+        sparse(intervals).setNonZero(sum, 0);
+        sparse.write(out);
+    }
+
     /** Reads what {@link #write} wrote into an empty row. */
     void read(int row, CodedInputStream in, AxisShift shift) throws IOException {
         SparseRow filled = sparse(shift.from());

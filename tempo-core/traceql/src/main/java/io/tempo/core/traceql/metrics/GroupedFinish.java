@@ -135,9 +135,9 @@ final class GroupedFinish {
             Buckets buckets,
             int group,
             List<ExemplarSet.Candidate> candidates) {
-        for (int e = 0; e < Buckets.COUNT; e++) {
+        for (int e : buckets.exponents(group)) {
             int row = buckets.row(group, e);
-            if (row < 0 || buckets.grid.isZero(row)) {
+            if (buckets.grid.isZero(row)) {
                 continue;
             }
             List<ExemplarSet.Candidate> own = new ArrayList<>();

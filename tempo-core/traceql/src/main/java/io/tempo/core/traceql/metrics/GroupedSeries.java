@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntUnaryOperator;
 
 /** Groups of spans, and what a function other than {@code compare} adds up for each. */
 final class GroupedSeries extends UnitSeries {
@@ -26,7 +27,7 @@ final class GroupedSeries extends UnitSeries {
     private final SeriesMemory memory;
     private final Map<SeriesKey, Integer> groups = new HashMap<>();
     private final List<SeriesKey> keys = new ArrayList<>();
-    private final ExemplarSet exemplars;
+    private ExemplarSet exemplars;
     private Accumulator accumulator;
 
     GroupedSeries(MetricsUnit unit, MetricsFunction.OverTime function, SeriesMemory memory) {
@@ -148,13 +149,43 @@ final class GroupedSeries extends UnitSeries {
             keys.get(g).write(out);
             accumulator.write(g, out);
         }
+        writeExemplars(Buckets::ofIntegers, out);
+    }
+
+    /** Whether {@link #write} puts the floats of a histogram into other buckets than their own. */
+    boolean hasFloatBuckets() {
+        return accumulator instanceof Buckets buckets && buckets.hasFloatBuckets();
+    }
+
+    /** Writes what restores these buckets; nothing unless the function is a histogram. */
+    void writeFloatBuckets(CodedOutputStream out) throws IOException {
+        if (accumulator instanceof Buckets buckets) {
+            for (int g = 0; g < keys.size(); g++) {
+                buckets.writeFloatBuckets(g, out);
+            }
+            writeExemplars(IntUnaryOperator.identity(), out);
+        }
+    }
+
+    /** Reads what {@link #writeFloatBuckets} wrote, after {@link #read}. */
+    void readFloatBuckets(CodedInputStream in, AxisShift shift) throws IOException {
+        if (accumulator instanceof Buckets buckets) {
+            for (int g = 0; g < keys.size(); g++) {
+                buckets.readFloatBuckets(g, in, shift);
+            }
+            exemplars = new ExemplarSet(unit.axis(), unit.exemplars());
+            readExemplars(in);
+        }
+    }
+
+    private void writeExemplars(IntUnaryOperator bucket, CodedOutputStream out) throws IOException {
         List<ExemplarSet.Candidate> candidates = exemplars.candidates();
         out.writeUInt32NoTag(candidates.size());
         for (ExemplarSet.Candidate candidate : candidates) {
             out.writeUInt32NoTag(groups.get(candidate.key()));
             out.writeFixed64NoTag(candidate.traceId().high());
             out.writeFixed64NoTag(candidate.traceId().low());
-            out.writeUInt32NoTag(candidate.exponent());
+            out.writeUInt32NoTag(bucket.applyAsInt(candidate.exponent()));
             out.writeUInt64NoTag(candidate.exemplar().startNanos());
             out.writeDoubleNoTag(candidate.exemplar().value());
             out.writeUInt32NoTag(candidate.exemplar().labels().size());
@@ -175,6 +206,10 @@ final class GroupedSeries extends UnitSeries {
             }
             accumulator.read(group(key), in, shift);
         }
+        readExemplars(in);
+    }
+
+    private void readExemplars(CodedInputStream in) throws IOException {
         int candidates = Encoded.count(in);
         for (int i = 0; i < candidates; i++) {
             exemplars.add(candidate(in));
@@ -187,10 +222,7 @@ final class GroupedSeries extends UnitSeries {
             throw new IOException("an exemplar of group " + group + " of " + keys.size());
         }
         TraceId traceId = new TraceId(in.readFixed64(), in.readFixed64());
-        int exponent = in.readUInt32();
-        if (exponent < 0 || exponent >= Buckets.COUNT) {
-            throw new IOException("an exemplar in bucket " + exponent);
-        }
+        int exponent = Buckets.checked(in.readUInt32());
         long startNanos = in.readUInt64();
         if (unit.axis().interval(startNanos) < 0 || !exemplars.isOn()) {
             throw new IOException("an exemplar is outside the time range or was not requested");

@@ -1,5 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
+import com.google.common.collect.Iterables;
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
@@ -115,16 +117,48 @@ public final class PartialSeries {
         return units.stream().flatMap(unit -> unit.warnings().stream()).distinct().toList();
     }
 
-    /** Encoded, for {@link #fromBytes} in another process. */
+    /** Encoded, for {@link #fromBytes}: the {@link #baseBytes}, and then the {@link #floatBucketBytes}. */
     public byte[] toBytes() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        try {
+        return Bytes.concat(baseBytes(), floatBucketBytes());
+    }
+
+    /** The part of the encoding that counts every span. Its histograms have only the buckets from 1 to 2<sup>63</sup>. */
+    public byte[] baseBytes() {
+        return encoded(out -> {
             out.write((byte) ENCODING);
             out.writeFixed64NoTag(plan.fingerprint(plan.request().axis()));
             for (UnitSeries unit : units) {
                 unit.write(out);
             }
+        });
+    }
+
+    /** The part that gives smaller and larger floats their own buckets; empty if there are none. */
+    public byte[] floatBucketBytes() {
+        return !hasFloatBuckets() ? new byte[0] : encoded(out -> {
+            for (GroupedSeries unit : grouped()) {
+                unit.writeFloatBuckets(out);
+            }
+        });
+    }
+
+    private Iterable<GroupedSeries> grouped() {
+        return Iterables.filter(units, GroupedSeries.class);
+    }
+
+    private boolean hasFloatBuckets() {
+        return Iterables.any(grouped(), GroupedSeries::hasFloatBuckets);
+    }
+
+    private interface Encoder {
+        void writeTo(CodedOutputStream out) throws IOException;
+    }
+
+    private static byte[] encoded(Encoder encoder) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            encoder.writeTo(out);
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);
@@ -163,6 +197,11 @@ public final class PartialSeries {
             }
             for (UnitSeries unit : series.units) {
                 unit.read(in, shift);
+            }
+            if (!in.isAtEnd()) {
+                for (GroupedSeries unit : series.grouped()) {
+                    unit.readFloatBuckets(in, shift);
+                }
             }
             if (!in.isAtEnd()) {
                 throw new IOException(in.getBytesUntilLimit() + " bytes too many");

@@ -67,7 +67,7 @@ public final class SeriesInput {
         batch.groups[at] = group;
         batch.intervals[at] = interval;
         batch.values[at] = nanos;
-        batch.exponents[at] = SpanNumbers.exponentOfFloat(nanos);
+        batch.exponents[at] = Buckets.ofIntegers(SpanNumbers.exponentOfFloat(nanos));
         // A scan rounds the weight of each span to what a sketch can count.
         batch.weights[at] =
                 (double) spans

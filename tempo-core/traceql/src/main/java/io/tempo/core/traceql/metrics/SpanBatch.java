@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.SpanWeights;
+import io.tempo.core.traceql.engine.SpanNumbers;
 
 /** Some spans and what is known of each, so that loops over columns are long. For one thread. */
 final class SpanBatch {
@@ -47,7 +48,7 @@ final class SpanBatch {
     void retainExponents() {
         int kept = 0;
         for (int i = 0; i < count; i++) {
-            if (exponents[i] >= 0) {
+            if (exponents[i] != SpanNumbers.NO_EXPONENT) {
                 spans[kept] = spans[i];
                 intervals[kept] = intervals[i];
                 weights[kept] = weights[i];
