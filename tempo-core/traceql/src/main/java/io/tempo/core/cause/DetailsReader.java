@@ -239,6 +239,8 @@ public final class DetailsReader {
         }
         if (hint != DetailsHint.CAUSE) {
             request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
+        } else if (tree.hasRoot()) {
+            request.setDurationNanos(tree.duration(top));
         }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
         // Find how many requests this trace stands for. Its spans may have been sampled at

@@ -260,6 +260,7 @@ final class TableSearch {
                 name,
                 table.numbers(NumberField.SPAN_START)[span],
                 table.numbers(NumberField.SPAN_DURATION)[span],
-                evaluation.attributes(span, hints.excerpt()));
+                evaluation.attributes(
+                        span, hints.excerpt(), hint.equals(Optional.of(DetailsHint.CAUSE))));
     }
 }

@@ -141,7 +141,9 @@ class CauseTest {
         assertThat(details.cause()).isEmpty();
         assertThat(details.otherErrorCount()).isEqualTo(2);
         assertThat(details.otherErrors()).extracting(TraceCause::getCount).containsExactly(2);
-        assertThat(detailsOf(span(1, 0, 0, 9), span(2, 1, 1, 2))).isEqualTo(TraceDetails.NONE);
+        TraceDetails plain = detailsOf(span(1, 0, 0, 9), span(2, 1, 50, 60));
+        assertThat(plain.errors()).isEmpty();
+        assertThat(plain.request().getDurationNanos()).isEqualTo(9);
     }
 
     @Test

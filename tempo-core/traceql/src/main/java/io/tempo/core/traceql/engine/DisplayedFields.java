@@ -50,7 +50,7 @@ final class DisplayedFields {
     /**
      * A field to show.
      *
-     * @param key the key in results: without scope
+     * @param key the key in results
      * @param accepted comparisons, one of which a value has to pass; null if all values are shown
      */
     record Shown(Field field, String key, List<FieldTest.Comparison> accepted) {}
@@ -98,7 +98,8 @@ final class DisplayedFields {
                 || comparisons.get(field).stream().anyMatch(c -> c.text() != null);
     }
 
-    List<Shown> shown() {
+    /** @param scoped whether keys are {@linkplain #key(Field, boolean) unambiguous} */
+    List<Shown> shown(boolean scoped) {
         List<Shown> shown = new ArrayList<>();
         comparisons.forEach(
                 (field, accepted) -> {
@@ -107,11 +108,19 @@ final class DisplayedFields {
                         shown.add(
                                 new Shown(
                                         field,
-                                        key(field),
+                                        key(field, scoped),
                                         entirely.contains(field) ? null : accepted));
                     }
                 });
         return shown;
+    }
+
+    /** With {@code scoped}, a field has its scope if the query mentions another one with the same key. */
+    String key(Field field, boolean scoped) {
+        String key = key(field);
+        return scoped && comparisons.keySet().stream().anyMatch(other -> !other.equals(field) && key(other).equals(key))
+                ? field.text()
+                : key;
     }
 
     static String key(Field field) {

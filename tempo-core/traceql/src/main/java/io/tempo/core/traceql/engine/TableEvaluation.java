@@ -102,11 +102,12 @@ public final class TableEvaluation {
      * What the answer shows of a span, beside its fixed fields.
      *
      * @param excerpt about how many characters are shown of a value that only {@code words()} asks for; 0 for all
+     * @param scoped whether fields with equal names get their scopes; the same in all calls
      */
-    public List<KeyValue> attributes(int span, int excerpt) {
+    public List<KeyValue> attributes(int span, int excerpt, boolean scoped) {
         if (readers == null) {
             readers = new ArrayList<>();
-            for (DisplayedFields.Shown shown : displayed.shown()) {
+            for (DisplayedFields.Shown shown : displayed.shown(scoped)) {
                 readers.add(new DisplayReader(context, shown));
             }
         }
@@ -116,7 +117,7 @@ public final class TableEvaluation {
         }
         for (SearchWords words : displayed.words()) {
             Field field = context.matches(words).bestField(span).orElse(null);
-            String key = field == null ? null : DisplayedFields.key(field);
+            String key = field == null ? null : displayed.key(field, scoped);
             if (key != null && attributes.stream().noneMatch(a -> a.getKey().equals(key))) {
                 DisplayedFields.Shown shown = new DisplayedFields.Shown(field, key, null);
                 Value value = withMostWords(new DisplayReader(context, shown), words, span);
