@@ -1,5 +1,6 @@
 package io.tempo.app.export;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 
 import io.tempo.app.blocks.Storage;
@@ -162,6 +163,11 @@ public final class ExportCommand implements Callable<Integer> {
 
     /** Empty if the arguments name traces. */
     private Optional<String> queryText() {
+        if (selection.size() == 1) {
+            String text = TypedText.withoutHeading(selection.getFirst());
+            List<TraceId> listed = TraceIdText.listIn(text);
+            selection = listed.isEmpty() ? List.of(text) : Lists.transform(listed, TraceId::toHex);
+        }
         for (String argument : selection) {
             if (!argument.matches("\\p{XDigit}{1,32}") && !argument.equals(LastRequest.NAME)) {
                 if (selection.size() > 1 || argument.isBlank()) {

@@ -69,7 +69,7 @@ public final class TypedQuery {
         long start = answer.path("traceStart").asLong();
         return new Meant(
                 query,
-                start > 0 ? new TimeRange(start, start + 1) : range,
+                start > 0 ? new TimeRange(start, answer.path("traceEnd").asLong(start + 1)) : range,
                 notes,
                 Optional.ofNullable(answer.path("traceID").textValue()));
     }

@@ -9,7 +9,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -28,7 +30,7 @@ public final class QueryFileOption implements IParameterPreprocessor {
             names = "--query-file",
             paramLabel = "FILE",
             preprocessor = QueryFileOption.class,
-            description = "read the query from a file in UTF-8")
+            description = "read the query from a file in UTF-8 or UTF-16")
     @SuppressWarnings("unused") // the preprocessor takes the value
     private String file;
 
@@ -46,10 +48,7 @@ public final class QueryFileOption implements IParameterPreprocessor {
         String problem;
         try {
             Path path = Path.of(name);
-            String query =
-                    Files.size(path) > MAX_BYTES
-                            ? ""
-                            : Files.readString(path).replace("\uFEFF", "").strip();
+            String query = Files.size(path) > MAX_BYTES ? "" : textOf(Files.readAllBytes(path));
             if (!query.isEmpty()) {
                 // Words to leave out begin with a dash, as options do.
                 arguments.push(query.startsWith("-") ? " " + query : query);
@@ -63,5 +62,16 @@ public final class QueryFileOption implements IParameterPreprocessor {
         }
         throw new ParameterException(
                 command.commandLine(), "--query-file: " + Cells.clean(problem));
+    }
+
+    /** Windows PowerShell writes UTF-16, with a byte order mark. Its bytes are not in UTF-8. */
+    private static String textOf(byte[] bytes) throws CharacterCodingException {
+        boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xfe;
+        return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+                .newDecoder()
+                .decode(ByteBuffer.wrap(bytes))
+                .toString()
+                .replace("\uFEFF", "")
+                .strip();
     }
 }

@@ -98,9 +98,10 @@ final class McpSearch {
                     "this is a metrics query: use traceql-metrics-instant or"
                             + " traceql-metrics-range");
         }
-        if (meant.traceStartSeconds().isPresent()) {
-            Instant start = Instant.ofEpochSecond(meant.traceStartSeconds().getAsLong());
-            range = new McpRange(start, start.plusSeconds(1)).inSeconds();
+        if (meant.traceStartSeconds().getCount() > 0) {
+            Instant start = Instant.ofEpochSecond(meant.traceStartSeconds().getMin());
+            Instant end = Instant.ofEpochSecond(meant.traceStartSeconds().getMax() + 1);
+            range = new McpRange(start, end).inSeconds();
         }
         Parameters parameters =
                 range.with("q", DetailsHint.addedTo(meant.query()))

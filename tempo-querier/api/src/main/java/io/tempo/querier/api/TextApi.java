@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.SearchResponse;
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
@@ -30,10 +31,12 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
 /**
  * Serves {@code /api/query/interpret}, which turns free text into TraceQL, and {@code
@@ -44,6 +47,9 @@ final class TextApi {
 
     /** No further alternative is tried after this time: each is a search. */
     private static final Duration SUGGESTION_TIME = Duration.ofSeconds(5);
+
+    /** Each costs a lookup, and a query may chain about 200 operators. */
+    private static final int MAX_LISTED_IDS = 100;
 
     private static final String SCAN_LIMIT = "scan_traces=3000000";
 
@@ -61,18 +67,18 @@ final class TextApi {
      * @param query the text itself if it is meant as TraceQL, and then perhaps invalid
      * @param correction a valid query that was probably meant by that
      * @param traceId in hex, if the text names a trace
-     * @param traceStartSeconds unix time, if that trace exists and has one
+     * @param traceStartSeconds the unix times of the traces that it names, as far as they exist
      */
     record Interpretation(
             String query,
             List<String> notes,
             Optional<String> correction,
             Optional<String> traceId,
-            OptionalLong traceStartSeconds) {
+            LongSummaryStatistics traceStartSeconds) {
 
         static Interpretation of(String query, List<String> notes, Optional<String> correction) {
             return new Interpretation(
-                    query, notes, correction, Optional.empty(), OptionalLong.empty());
+                    query, notes, correction, Optional.empty(), new LongSummaryStatistics());
         }
     }
 
@@ -94,7 +100,10 @@ final class TextApi {
         meant.notes().forEach(json.putArray("notes")::add);
         meant.correction().ifPresent(query -> json.put("correction", query));
         meant.traceId().ifPresent(id -> json.put("traceID", id));
-        meant.traceStartSeconds().ifPresent(seconds -> json.put("traceStart", seconds));
+        LongSummaryStatistics starts = meant.traceStartSeconds();
+        if (starts.getCount() > 0) {
+            json.put("traceStart", starts.getMin()).put("traceEnd", starts.getMax() + 1);
+        }
         return HttpResponse.of(MediaType.JSON, json.toString());
     }
 
@@ -120,12 +129,17 @@ final class TextApi {
      *
      * @param range has the time range, as for a search
      */
-    Interpretation interpret(String text, Parameters range, Caller caller)
+    Interpretation interpret(String pasted, Parameters range, Caller caller)
             throws ApiException, InterruptedException {
-        SearchParameters.checkSize(text, api.config());
+        SearchParameters.checkSize(pasted, api.config());
+        String text = TypedText.withoutHeading(pasted);
         if (TypedText.isQuery(text)) {
             KnownAttributes known = known(QueryCorrection.needsAttributes(text), range, caller);
             return Interpretation.of(text, List.of(), QueryCorrection.of(text, known));
+        }
+        Optional<Interpretation> listed = ofTraceIds(TraceIdText.listIn(text), caller);
+        if (listed.isPresent()) {
+            return listed.get();
         }
         for (TraceIdText id : TraceIdText.in(text)) {
             OptionalLong startNanos = traces.startOf(id.id(), caller);
@@ -135,6 +149,39 @@ final class TextApi {
         }
         TypedText typed = TypedText.of(text, known(TypedText.needsAttributes(text), range, caller));
         return Interpretation.of(typed.query(), typed.notes(), Optional.empty());
+    }
+
+    /** Empty if none of the traces exists: the ids may then be hashes, which are words. */
+    private Optional<Interpretation> ofTraceIds(List<TraceId> ids, Caller caller)
+            throws ApiException, InterruptedException {
+        if (ids.size() > MAX_LISTED_IDS) {
+            throw ApiException.badRequest(
+                    "a search takes at most %d trace ids, got %d; 'tempo export' takes any number"
+                            .formatted(MAX_LISTED_IDS, ids.size()));
+        }
+        LongStream.Builder starts = LongStream.builder();
+        List<String> missing = new ArrayList<>();
+        for (TraceId id : ids) {
+            traces.startOf(id, caller).ifPresentOrElse(starts, () -> missing.add(id.toHex()));
+        }
+        if (missing.size() == ids.size()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Interpretation(
+                        TraceIdText.queryFor(ids),
+                        missing.isEmpty()
+                                ? List.of()
+                                : List.of("There is no trace " + String.join(", ", missing) + "."),
+                        Optional.empty(),
+                        Optional.empty(),
+                        secondsOf(starts.build())));
+    }
+
+    private static LongSummaryStatistics secondsOf(LongStream nanos) {
+        return nanos.map(TimeUnit.NANOSECONDS::toSeconds)
+                .filter(seconds -> seconds > 0)
+                .summaryStatistics();
     }
 
     private Interpretation ofTraceId(
@@ -149,14 +196,11 @@ final class TextApi {
             return Interpretation.of(id.wordQuery(), List.of(note), Optional.empty());
         }
         return new Interpretation(
-                id.traceQuery(),
+                TraceIdText.queryFor(List.of(id.id())),
                 List.of(),
                 Optional.empty(),
                 Optional.of(id.id().toHex()),
-                startNanos.stream()
-                        .map(TimeUnit.NANOSECONDS::toSeconds)
-                        .filter(seconds -> seconds > 0)
-                        .findAny());
+                secondsOf(startNanos.stream()));
     }
 
     /**

@@ -25,7 +25,8 @@ final class ColonFilters {
                             + QUOTED
                             + "|\\S++)"
                             + "|(?<key>[\\p{L}_.][\\p{L}\\p{N}_.-]*+):(?!//|[:=~<>])"
-                            + "(?<value>"
+                            // In prose, a word with a colon and a space has no dot or underscore.
+                            + "(?: (?<=[._][\\w-]{1,40}: ))?(?<value>"
                             + QUOTED
                             + "|[^\\s)]++)|"
                             + QUOTED

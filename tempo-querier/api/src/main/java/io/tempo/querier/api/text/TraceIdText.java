@@ -1,5 +1,7 @@
 package io.tempo.querier.api.text;
 
+import com.google.common.base.Splitter;
+
 import io.tempo.core.model.TraceId;
 
 import java.math.BigInteger;
@@ -11,6 +13,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A part of a pasted text that may be a trace id.
@@ -78,9 +81,43 @@ public record TraceIdText(String digits, boolean isCertain) {
                     // bits.
                     new Form(START + "(#{16})[-,:/ ]#{16}" + END, false));
 
+    /** In a log line, an id may be the value of any key. In a search, that is a condition. */
+    private static final Form IN_LOG_LINE = new Form(START + "(#{32})" + END, false);
+
+    private static final Pattern LOG_LINE =
+            Pattern.compile(
+                    "(?i)^\\W?\\d{4}-\\d\\d-\\d\\d|(?<![\\w.])(ts|time|timestamp|lvl|level|msg)[\"']?[=:]");
+
+    private static final Splitter LIST =
+            Splitter.onPattern("[\\s,;|\"'\\[\\]]|\\b(?i:or)\\b").omitEmptyStrings();
+    private static final Pattern LISTED = Pattern.compile("\\p{XDigit}{15,32}");
+
+    /** Order numbers, and a trace id with a span id. */
+    private static final Pattern OTHER_LIST =
+            Pattern.compile("(\\d{1,31}+ ?)++|\\p{XDigit}{32} \\p{XDigit}{16}");
+
+    /** The ids of a text that is a list of several and nothing else; none for any other text. */
+    public static List<TraceId> listIn(String text) {
+        List<String> parts = LIST.splitToList(text);
+        return parts.size() < 2
+                        || !parts.stream().allMatch(LISTED.asMatchPredicate())
+                        || OTHER_LIST.matcher(String.join(" ", parts)).matches()
+                ? List.of()
+                : parts.stream().map(TraceId::fromHex).distinct().toList();
+    }
+
+    /** The query for some traces. */
+    public static String queryFor(List<TraceId> ids) {
+        return ids.stream()
+                .map(id -> "trace:id = \"" + id.toHex() + "\"")
+                .collect(Collectors.joining(" || ", "{ ", " }"));
+    }
+
     /** The few most likely ids in a text, the most likely first. */
     public static List<TraceIdText> in(String text) {
-        return FORMS.stream()
+        return Stream.concat(
+                        FORMS.stream(),
+                        Stream.of(IN_LOG_LINE).filter(_ -> LOG_LINE.matcher(text).find()))
                 .flatMap(form -> form.pattern.matcher(text.strip()).results().map(form::idOf))
                 .distinct()
                 .limit(MAX_IDS)
@@ -90,11 +127,6 @@ public record TraceIdText(String digits, boolean isCertain) {
     /** The id. */
     public TraceId id() {
         return TraceId.fromHex(digits);
-    }
-
-    /** The query for the trace. */
-    public String traceQuery() {
-        return "{ trace:id = \"" + id().toHex() + "\" }";
     }
 
     /** The query for the traces whose ids end with these digits, if they are half of an id. */

@@ -108,8 +108,18 @@ record TypedComparison(String key, String operator, String value) {
                                 .filter(_ -> key.startsWith(Origin.TRACE.prefix()))
                                 .flatMap(this::on))
                 .or(() -> on(key))
-                .or(() -> known.field(key).flatMap(this::on))
+                .or(() -> known.field(key).flatMap(this::inAnyScope))
                 .or(() -> Optional.ofNullable(SHORT_NAMES.get(key)).flatMap(this::on));
+    }
+
+    /** In TraceQL, an attribute of a span hides that of its resource with the same key. */
+    private Optional<String> inAnyScope(String fieldText) {
+        if (!fieldText.startsWith(".") || operator.startsWith("!") || value.matches("nil|\\*")) {
+            return on(fieldText);
+        }
+        return on("span" + fieldText)
+                .flatMap(own ->
+                        on("resource" + fieldText).map(or -> "(%s || %s)".formatted(own, or)));
     }
 
     /** The condition on an attribute of the span or its resource with this key. */

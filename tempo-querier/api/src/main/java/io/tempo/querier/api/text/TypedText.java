@@ -57,6 +57,21 @@ public record TypedText(String query, List<String> notes) {
                     "(?is)(select\\s.*\\bfrom|insert\\s++into|update\\s++\\S++\\s++set"
                             + "|delete\\s++from|merge\\s++into|with\\s++\\w++\\s++as)\\b");
 
+    private static final Pattern HEADING = Pattern.compile("(?:\\s*+#.*+\\R)++");
+
+    /** The sign before a number, as in "order #810100", unless it is in a phrase. */
+    private static final Pattern NUMBER_SIGN =
+            Pattern.compile("(\"[^\"]*+\")|(?<!\\S)#(?=[\\p{L}_-]*+\\d)");
+
+    /** Removes lines that begin with {@code #} from before a query or trace ids. */
+    public static String withoutHeading(String text) {
+        Matcher heading = HEADING.matcher(text);
+        String rest = heading.lookingAt() ? text.substring(heading.end()) : "";
+        return !rest.isBlank() && (isQuery(rest) || !TraceIdText.listIn(rest).isEmpty())
+                ? rest
+                : text;
+    }
+
     /** Whether a text is meant as TraceQL, be it valid or not. */
     public static boolean isQuery(String text) {
         String stripped = text.strip();
@@ -130,7 +145,7 @@ public record TypedText(String query, List<String> notes) {
         List<String> conditions = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         String words = hasComparisons(text) ? takeConditions(text, known, conditions, notes) : text;
-        addWords(words, conditions, notes);
+        addWords(NUMBER_SIGN.matcher(words).replaceAll("$1"), conditions, notes);
         return new TypedText(writer.apply(conditions), List.copyOf(notes));
     }
 

@@ -81,12 +81,12 @@ final class TypedTextTest {
                     servce:a tenant:b status:500 -> { words("servce:a tenant:b status:500") }
                     event.js:12 name::new -> { words("event.js:12 name::new") }
                     service=7 duration>200 -> { resource.service.name = "7" && duration > 200ms }
-                    region='eu west' && exception.type=E -> { .region = "eu west" && event.exception.type = "E" }
+                    region='eu west' && exception.type=E -> { (span.region = "eu west" || resource.region = "eu west") && event.exception.type = "E" }
                     tenant.id==007 -> { span.tenant.id = "007" }
                     name=7 || name=8 -> { name = "7" || name = "8" }
                     status=500 -> { (.status = 500 || .status = "500") }
                     tenant.id="7" -> { span.tenant.id = "7" }
-                    region=eu AND duration>1s -> { .region = "eu" && duration > 1s }
+                    region=eu AND duration>1s -> { (span.region = "eu" || resource.region = "eu") && duration > 1s }
                     name=a or name=b and error=true -> { (name = "a" || (name = "b" && status = error)) }
                     error=true AND (name=a OR name=b) -> { status = error && (name = "a" || name = "b") }
                     name=a black and white -> ({ words("black and white") } && { }) | { name = "a" }
@@ -201,7 +201,7 @@ final class TypedTextTest {
                     { span."a b" = nil } >> { duration > 0 } | count() > 3 ->
                     { name = ->
                     { name = “a b” && .c = ‘d’ } -> { name = "a b" && .c = "d" }
-                    { name = "“a”" && region = b } -> { name = "“a”" && .region = "b" }
+                    { name = "“a”" && region = b } -> { name = "“a”" && (span.region = "b" || resource.region = "b") }
                     {service.name=orders} -> {resource.service.name = "orders"}
                     {name="a, b=c"} ->
                     { trace:id = "ab" } ->
