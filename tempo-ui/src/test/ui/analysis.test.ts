@@ -42,6 +42,32 @@ for (const [name, [first, second]] of Object.entries(cases)) {
   });
 }
 
+test('a comparison names the host and the path of the call that was added', () => {
+  const call = (id: number, path: string) => `${id}|1|web|3|GET|url.full=http://gw${path}`;
+  const a = opened(
+    ['1||web|2|GET /', call(2, '/price/71')],
+    [
+      [0, 10],
+      [0, 10],
+    ],
+  );
+  const b = opened(
+    ['1||web|2|GET /', call(3, '/fraud/12'), call(2, '/price/93')],
+    [
+      [0, 60],
+      [0, 50],
+      [50, 10],
+    ],
+  );
+  equal(
+    a.analysis
+      .compared(b.trace)
+      .causes.filter(({ by }) => by !== 0)
+      .map(({ peer, by }) => [peer, by]),
+    [['gw/fraud/*', 50e6]],
+  );
+});
+
 test('statistics and the flame graph read the aligned trace', () => {
   const { analysis, trace } = opened(
     ['1||a|2|x', '2|1|b|2|x', '3|2|b|3|call', '4|3|c|2|x'],

@@ -1,5 +1,5 @@
 import { textAt } from '../api/values';
-import { ABSENT, childrenOf, CLIENT, ERROR, PRODUCER, type Target, type Trace } from './model';
+import { ABSENT, childrenOf, CLIENT, ERROR, operationOf, PRODUCER, type Target, type Trace } from './model';
 import type { Details } from './otlp';
 import { runsIn } from './runs';
 import { emptyTrace } from './tree';
@@ -20,6 +20,8 @@ export interface Cause {
   /** Indexes into the tree's `texts`. */
   service: number;
   name: number;
+  /** The host and path that it calls, with IDs masked; empty if the name tells that. */
+  peer: string;
   by: number;
 }
 
@@ -27,6 +29,8 @@ type Pair = [a: number, b: number];
 
 const URL_PARTS = /^\w+:\/\/(?:[^/@]*@)?(\[.*?]|[^/:?#]*)(?::(\d+))?([^?#]*)/;
 const IP_ADDRESS = /^[\d.]+$|:/;
+/** A segment of a path with a digit, unless it is a version. The server's `CallAddress` has the same rule. */
+const ID = /(?<![^/])(?!v\d+(?![^/]))[^/\d]*\d[^/]*/g;
 
 /**
  * What a client or producer span calls. All IP addresses count as one host, since a service may have many. The host of
@@ -42,13 +46,18 @@ export function targetOf({ kind, attributes }: Details): Target | undefined {
   const port = first('server.port', 'net.peer.port') ?? portOfUrl;
   return first('db.system.name', 'db.system')
     ? { host: '', port: `${host}:${port}`, path: '' }
-    : { host: IP_ADDRESS.test(host) ? 'ip' : host, port, path: path ?? first('messaging.destination.name') ?? '' };
+    : {
+        host: IP_ADDRESS.test(host) ? 'ip' : host,
+        port,
+        path: path ?? first('url.path', 'messaging.destination.name') ?? '',
+      };
 }
 
 /**
  * Pairs the roots, and then the children of paired spans. Partners have the same service, operation, kind and target
  * host. Among several such siblings, those come first that also agree in the target's port, in their children's
- * operations, and in the target's path; equal ones are paired in order. Last, calls to different hosts are paired if
+ * operations, and in the target's path, also with its IDs masked; equal ones are paired in order. Last,
+ * calls to different hosts are paired if
  * the same operations answer them. A span without a partner was removed or added, with all its descendants.
  * `pairing.json` has the cases for this and for the server's `TraceDiff`.
  */
@@ -64,21 +73,24 @@ export function compared(first: Trace, second: Trace): Comparison {
     number[],
   ];
   const keysOf = (trace: Trace, known: number[]) => {
-    const operationOf = (place: number) =>
+    const signatureOf = (place: number) =>
       trace.status[place] === ABSENT
         ? -1
         : (known[trace.service[place]!]! * texts.length + known[trace.operation[place]!]!) * 8 + trace.kind[place]!;
     return (place: number, round: number) => {
       const { host = '', port = '', path = '' } = trace.targets?.[place] ?? {};
-      const below = [...new Set(childrenOf(trace, place).map(operationOf))].sort().join();
+      const below = [...new Set(childrenOf(trace, place).map(signatureOf))].sort().join();
+      const route = path.replace(ID, '*');
       const rounds = [
         [host, port, below, path],
+        [host, port, below, route],
+        path ? [host, route] : [host, port, below],
         [host, port, below],
         [host, port],
         [host],
         below ? ['', below] : [host],
       ];
-      return [operationOf(place), ...rounds[round]!].join('\n');
+      return [signatureOf(place), ...rounds[round]!].join('\n');
     };
   };
   const match = matching(keysOf(a, textsOfA), keysOf(b, textsOfB));
@@ -130,7 +142,7 @@ export function compared(first: Trace, second: Trace): Comparison {
   };
 }
 
-const ROUNDS = 5;
+const ROUNDS = 7;
 
 /** Pairs siblings of two traces that have the same key, in rounds with ever looser keys. */
 function matching(
@@ -179,20 +191,34 @@ function matching(
 /** The critical path covers the whole trace, so its differences add up to the difference in duration. */
 function causesOf(a: Trace, textsOfA: number[], b: Trace, textsOfB: number[]): Cause[] {
   const causes = new Map<string, Cause>();
-  const add = ({ path, service, operation, status }: Trace, texts: number[], sign: number) =>
+  const add = (trace: Trace, texts: number[], sign: number) => {
+    const { path, service, operation, status } = trace;
     path.place.forEach((place, i) => {
       if (status[place] === ABSENT) {
         return;
       }
-      const cause = { service: texts[service[place]!]!, name: texts[operation[place]!]!, by: 0 };
-      const key = `${cause.service} ${cause.name}`;
+      const cause = {
+        service: texts[service[place]!]!,
+        name: texts[operation[place]!]!,
+        peer: peerOf(trace, place),
+        by: 0,
+      };
+      const key = `${cause.service} ${cause.name} ${cause.peer}`;
       const known = causes.get(key) ?? cause;
       causes.set(key, known);
       known.by += sign * (path.to[i]! - path.from[i]!);
     });
+  };
   add(a, textsOfA, -1);
   add(b, textsOfB, 1);
   return [...causes.values()].sort((x, y) => Math.abs(y.by) - Math.abs(x.by));
+}
+
+function peerOf(trace: Trace, place: number): string {
+  const { host = '', path = '' } = trace.targets?.[place] ?? {};
+  const name = operationOf(trace, place);
+  const parts = [host === 'ip' ? '' : host, name.includes('/') ? '' : path.replace(ID, '*')];
+  return parts.filter((part) => !name.includes(part)).join(path.startsWith('/') ? '' : ' ');
 }
 
 export type Change = 'added' | 'removed' | 'slower' | 'faster' | 'failed' | 'recovered' | '';

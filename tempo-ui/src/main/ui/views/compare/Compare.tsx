@@ -301,7 +301,7 @@ function Causes({ both: { trace, causes }, by }: { both: Comparison; by: number 
           <b class={cause.by > 0 ? 'longer' : 'shorter'}>{signed(cause.by)}</b>
           <span>
             <Service name={trace.texts[cause.service] || 'unnamed'} />{' '}
-            <Operation name={shortened(trace.texts[cause.name] ?? '', 160)} />
+            <Operation name={shortened(trace.texts[cause.name] ?? '', 160)} peer={shortened(cause.peer, 160)} />
           </span>
         </li>
       ))}

@@ -22,6 +22,15 @@ record CallAddress(String host, String port, String path) {
     private static final CallAddress NONE = new CallAddress("", "", "");
     private static final Pattern IP_ADDRESS = Pattern.compile("^[\\d.]+$|:");
 
+    /** A segment of a path with a digit, unless it is a version. The web UI has the same rule. */
+    private static final Pattern ID =
+            Pattern.compile("(?<![^/])(?!v\\d++(?![^/]))[^/\\d]*+\\d[^/]*+");
+
+    /** The path with a star for each ID. */
+    String route() {
+        return ID.matcher(path).replaceAll("*");
+    }
+
     static CallAddress of(Span span) {
         if (span.getKind() != Span.SpanKind.SPAN_KIND_CLIENT
                 && span.getKind() != Span.SpanKind.SPAN_KIND_PRODUCER) {
@@ -30,7 +39,8 @@ record CallAddress(String host, String port, String path) {
         Matcher url = Conventions.URL_PARTS.matcher(first(span, "", "url.full", "http.url"));
         boolean hasUrl = url.lookingAt();
         Address usual = Address.parse(hasUrl ? url.group(1) : "");
-        String path = hasUrl ? url.group(2) : first(span, "", "messaging.destination.name");
+        String path =
+                hasUrl ? url.group(2) : first(span, "", "url.path", "messaging.destination.name");
         String host = first(span, usual.host(), "server.address", "net.peer.name");
         String port = first(span, usual.port(), "server.port", "net.peer.port");
         return first(span, "", "db.system.name", "db.system").isEmpty()

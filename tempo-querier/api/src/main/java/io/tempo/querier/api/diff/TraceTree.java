@@ -45,7 +45,7 @@ record TraceTree(List<Node> nodes, List<Node> roots) {
     static final class Node {
 
         /** The number of different {@linkplain #key keys}. */
-        static final int ROUNDS = 5;
+        static final int ROUNDS = 7;
         private final Span span;
         private final Resource resource;
         private final String service;
@@ -93,9 +93,11 @@ record TraceTree(List<Node> nodes, List<Node> roots) {
             CallAddress target = CallAddress.of(span);
             return switch (round) {
                 case 0 -> List.of(signature, target, below());
-                case 1 -> List.of(signature, target.host(), target.port(), below());
-                case 2 -> List.of(signature, target.host(), target.port());
-                case 3 -> List.of(signature, target.host());
+                case 1 -> List.of(signature, target.host(), target.port(), below(), target.route());
+                case 2 -> target.path().isEmpty() ? key(1) : List.of(signature, target.host(), target.route());
+                case 3 -> List.of(signature, target.host(), target.port(), below());
+                case 4 -> List.of(signature, target.host(), target.port());
+                case 5 -> List.of(signature, target.host());
                 default -> List.of(signature, children.isEmpty() ? target.host() : below());
             };
         }
