@@ -14,6 +14,7 @@ import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.otlp.AttributeValue;
 import io.tempo.core.otlp.OtlpColumnAppender;
 
 import java.io.BufferedInputStream;
@@ -278,7 +279,7 @@ final class SpanCsvFile implements TraceOutput {
                     values[position] = text((int) of.value()[a]);
                     continue;
                 }
-                String value = texts.text(type, of.value()[a]);
+                String value = value(of, a);
                 if (position < 0) {
                     others.put(scope + c.strings.text(of.key()[a]), value);
                 } else {
@@ -317,9 +318,20 @@ final class SpanCsvFile implements TraceOutput {
         private ObjectNode json(AttributeColumns of, int owner) {
             ObjectNode json = JsonNodeFactory.instance.objectNode();
             for (int a = of.start()[owner]; a < of.start()[owner + 1]; a++) {
-                json.put(c.strings.text(of.key()[a]), texts.text(of.type()[a], of.value()[a]));
+                json.put(c.strings.text(of.key()[a]), value(of, a));
             }
             return json;
+        }
+
+        /** Maps and mixed lists are plain JSON here, and not in OTLP's form as in Parquet. */
+        private String value(AttributeColumns of, int attribute) {
+            byte type = of.type()[attribute];
+            long value = of.value()[attribute];
+            if (type != ValueType.OTHER) {
+                return texts.text(type, value);
+            }
+            byte[] encoded = c.strings.get((int) value);
+            return AttributeValue.text(encoded, 0, encoded.length);
         }
 
         private String text(int string) {

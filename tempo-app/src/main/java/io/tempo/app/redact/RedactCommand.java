@@ -161,7 +161,7 @@ public final class RedactCommand implements Callable<Integer> {
                 switch (redaction.path("state").asText()) {
                     case "rewriting" -> counting ? "counting" : "removing them from blocks";
                     case "failed" -> "not done: " + redaction.path("problem").asText();
-                    case String _ when counting -> "counted";
+                    case String _ when counting -> "dry run, nothing was removed";
                     case String _ when !foundAny -> "nothing was removed";
                     case "deleting" -> "no query finds them; old blocks are still to be deleted";
                     case "done" -> "gone";

@@ -6,6 +6,7 @@ import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.NamedCsvRecord;
 
 import io.tempo.app.Outcome;
+import io.tempo.core.otlp.AnyValueJson;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -179,6 +181,10 @@ class ExportFilesTest {
         spans.begin(1, 2, 0).name("größe, \"a\"\nb").time(START + 5_000_000, 1_500_000);
         spans.attribute("int", -7L).attribute("double", -12345678.5).attribute("text", "-2+3");
         spans.attribute("a;=b", " @x;=1").attribute("long", "x".repeat(40_000));
+        String map = "{'kvlistValue':{'values':[{'key':'a','value':{'intValue':'1'}}]}}";
+        spans.attribute(
+                "map",
+                AnyValueJson.fromJson(map.replace('\'', '"').getBytes(StandardCharsets.UTF_8)));
         spans.event(1_000_000, "exception", Map.of("type", "Io")).end();
         store(spans);
         assertThat(csv().getFirst().getFieldsAsMap())
@@ -189,6 +195,7 @@ class ExportFilesTest {
                 .containsEntry("start_time", "2026-11-01 10:00:00.005")
                 .containsEntry("duration_ms", "1.5")
                 .containsEntry("span.int", "-7")
+                .containsEntry("span.map", "{\"a\":1}")
                 .containsEntry("span.double", "-12345678.5")
                 .containsEntry("span.text", "'-2+3")
                 .containsEntry("span.a;'=b", "' @x;'=1")

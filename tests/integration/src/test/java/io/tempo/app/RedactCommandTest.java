@@ -97,7 +97,7 @@ class RedactCommandTest {
             assertThat(outcome.out().lines())
                     .singleElement()
                     .asString()
-                    .endsWith("counted (1 found)");
+                    .endsWith("dry run, nothing was removed (1 found)");
             assertThat(tempo.get("/api/traces/" + third).statusCode()).isEqualTo(200);
             assertThat(redact().out().lines()).hasSize(2);
 

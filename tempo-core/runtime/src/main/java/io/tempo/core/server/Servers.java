@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.EventLoopGroups;
+import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -12,6 +13,7 @@ import com.linecorp.armeria.server.ServerListener;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.grpc.Status;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -117,9 +119,11 @@ public final class Servers {
         }
     }
 
-    /** A request over a limit is answered and counted; a stack trace would suggest a defect. */
+    /** A request over a limit is answered and counted, and clients may cancel calls; a stack trace would suggest a defect. */
     private static HttpResponse quietLimits(ServiceRequestContext ctx, Throwable cause) {
         if (cause instanceof RequestTimeoutException
+                || Exceptions.isStreamCancelling(cause)
+                || Status.fromThrowable(cause).getCode() == Status.Code.CANCELLED
                 || Throwables.getRootCause(cause) instanceof ContentTooLargeException) {
             ctx.setShouldReportUnloggedExceptions(false);
         }

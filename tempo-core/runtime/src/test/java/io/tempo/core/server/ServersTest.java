@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 
+import io.grpc.Status;
 import io.tempo.core.testing.TestServers;
 
 import org.junit.jupiter.api.Timeout;
@@ -20,7 +21,12 @@ import java.util.concurrent.CompletableFuture;
 final class ServersTest {
 
     @ParameterizedTest
-    @CsvSource({"more than ten bytes, 413, false", "time out, 503, false", "defect, 500, true"})
+    @CsvSource({
+        "more than ten bytes, 413, false",
+        "time out, 503, false",
+        "cancel, 500, false",
+        "defect, 500, true"
+    })
     void onlyADefectIsLoggedWithAStackTrace(String body, int status, boolean isLogged)
             throws IOException {
         CompletableFuture<Boolean> logged = new CompletableFuture<>();
@@ -37,6 +43,9 @@ final class ServersTest {
                                     .thenApply(whole -> {
                                         if (whole.contentUtf8().equals("defect")) {
                                             throw new IllegalStateException("a defect");
+                                        }
+                                        if (whole.contentUtf8().equals("cancel")) {
+                                            throw Status.CANCELLED.asRuntimeException();
                                         }
                                         ctx.timeoutNow();
                                         return HttpResponse.streaming();

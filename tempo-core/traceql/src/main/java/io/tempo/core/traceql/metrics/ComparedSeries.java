@@ -311,7 +311,7 @@ final class ComparedSeries extends UnitSeries {
         int shown = shownAttributes().size();
         if (hasDroppedAttributes || shown < attributes.size()) {
             limited.add(
-                    "compare() shows only the "
+                    "the comparison shows only the "
                             + shown
                             + " most frequent attributes, and counts of the rarer ones among them"
                             + " may be too low. Filter the spans to see others");

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.Caveats;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Counted;
@@ -175,7 +176,14 @@ public record OperationValues(
                 "%s | compare(%s, %d)"
                         .formatted(filterOf(pair), filterOf(pair.subList(0, 1)), MAX_VALUES);
         var answer = side.session().metrics(query, side.filter().instant(), traces);
-        warnings.addAll(side.session().warnings(answer.caveats()));
+        Caveats all = answer.caveats();
+        // A shortened value ends in an ellipsis, and the user has not written this query.
+        List<String> limits =
+                all.limited().stream()
+                        .filter(text -> !text.startsWith("compare() shortened"))
+                        .toList();
+        warnings.addAll(
+                side.session().warnings(new Caveats(all.partial(), limits, all.estimated())));
         return answer.series();
     }
 

@@ -156,8 +156,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
             case QUEUE -> "Messages wait longer for " + owner;
             case NETWORK ->
                     suspect.equals(called)
-                            ? "Calls to " + nameOf(called) + " are slow outside its spans"
-                            : "Calls from " + owner + " are slow outside their callees' spans";
+                            ? "Time is lost between " + nameOf(called) + " and its callers"
+                            : "Time is lost between " + owner + " and the services it calls";
             default ->
                     isNamed
                             ? nameOf(called) + " is slow for " + owner
