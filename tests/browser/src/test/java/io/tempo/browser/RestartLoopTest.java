@@ -258,6 +258,9 @@ class RestartLoopTest extends WithEmptyServer {
         browser.open(tempo.address("/ui/"));
         browser.point(".brand");
         browser.see(".found .runs", "job · 16 runs");
+        // The range follows a real timer, and the list would wait for its charts in simulated time.
+        // A row with the focus holds the range, but not the list.
+        browser.run("document.querySelector('.found a').focus({ preventScroll: true })");
         browser.awaitIdle();
 
         double[] looksBeforeReloads =
