@@ -1,4 +1,4 @@
-import { forgetQuery, queriesIn, savedQueries, saveQueries } from '../../main/ui/state/saved';
+import { forgetQuery, importQueries, queriesIn, savedQueries, saveQueries } from '../../main/ui/state/saved';
 import { equal, test } from './testing';
 
 const ERRORS = { name: 'errors', query: '{ status = error }' };
@@ -9,6 +9,15 @@ test('saved queries can be taken along', () => {
   equal(savedQueries(), [ERRORS, { name: 'slow', query: '{ duration > 1s }' }]);
   ['slow', 'errors'].forEach(forgetQuery);
   equal(savedQueries(), []);
+});
+
+test('an import keeps a query of the same name, and adds nothing twice', () => {
+  const theirs = { name: 'errors', query: '{ }' };
+  saveQueries(ERRORS);
+  equal(importQueries([theirs, ERRORS]), ['errors (2)']);
+  importQueries([theirs]);
+  equal(savedQueries(), [ERRORS, { ...theirs, name: 'errors (2)' }]);
+  ['errors', 'errors (2)'].forEach(forgetQuery);
 });
 
 test('a file without queries is refused', () => {

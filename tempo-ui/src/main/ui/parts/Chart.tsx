@@ -139,6 +139,7 @@ export function Chart({
     const value = at === undefined ? line.values.findLast(Number.isFinite) : line.values[indexAt(line, at)];
     return value === undefined || !Number.isFinite(value) ? '–' : amount(value, unit);
   };
+  const isAlone = (line: Line) => lines.length === 1 && line.look.class === 'plain';
   const legend = (
     <ul class="legend">
       {!totals && lines.length > 0 && <li class="hint">{at === undefined ? 'latest' : time(at)}</li>}
@@ -149,7 +150,7 @@ export function Chart({
       )}
       {listed.map((line) => (
         <li key={line.name}>
-          {lines.length === 1 && line.look.class === 'plain' ? (
+          {isAlone(line) ? (
             <b>{values(line)}</b>
           ) : (
             <button
@@ -160,9 +161,11 @@ export function Chart({
               title="Show only this"
               onClick={() => setOnly(only === line.name ? undefined : line.name)}
             >
-              {visible(line.name)} <b>{values(line)}</b>
+              {visible(line.name)} {!totals && <b>{values(line)}</b>}
             </button>
           )}
+          {/* A total may be a link, which must not be in a button. */}
+          {totals && !isAlone(line) && <b class="total">{values(line)}</b>}
         </li>
       ))}
       {lines.length > MOST && (
@@ -366,7 +369,9 @@ function lineOf(series: Series, index: number, range: Range, hue: (service: stri
     name:
       labels
         .map(({ key, value }) =>
-          key === 'p' ? `p${Number((100 * Number(textOf(value))).toFixed(3))}` : textOf(value) || 'none',
+          key === 'p'
+            ? `p${Number((100 * Number(textOf(value))).toFixed(3))}`
+            : textOf(value) || (key.endsWith('service.name') ? 'unnamed' : 'empty'),
         )
         .join(' · ') || 'all',
     look:

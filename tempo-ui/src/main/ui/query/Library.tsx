@@ -5,7 +5,7 @@ import { visible } from '../api/values';
 import { saveFile } from '../parts/file';
 import { count } from '../parts/format';
 import { recentQueries } from '../state/recent';
-import { forgetQuery, queriesOf, savedQueries, saveQueries } from '../state/saved';
+import { forgetQuery, importQueries, queriesOf, savedQueries, saveQueries } from '../state/saved';
 import { useRealTenant } from '../state/signIn';
 
 const RECENT = 8;
@@ -53,8 +53,10 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
     }
     try {
       const queries = await queriesOf(file);
-      saveQueries(...queries);
-      changed(`${count(queries.length, 'query', 'queries')} imported.`);
+      const renamed = importQueries(queries).join(', ');
+      changed(
+        `${count(queries.length, 'query', 'queries')} imported.${renamed && ` Renamed, to keep your own: ${renamed}.`}`,
+      );
     } catch (reason) {
       failed(reason);
     }

@@ -67,6 +67,11 @@ export function zoomed(query: string, axis: Axis, selection: Selection): string 
   return written({ ...stages, spans: queryOf([...conditions.filter((one) => !same(one)), ...added]) });
 }
 
+/** Selects the spans that took at least a quantile, which the server has to within 1% of a real duration. */
+export function atLeast(seconds: number): Condition {
+  return { field: 'duration', operator: '>=', value: durationLiteral(0.985e9 * seconds, Math.floor) };
+}
+
 const UNITS: [string, number][] = [
   ['s', 1e9],
   ['ms', 1e6],

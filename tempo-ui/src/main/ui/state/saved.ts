@@ -19,6 +19,21 @@ export function saveQueries(...added: SavedQuery[]): void {
   }
 }
 
+/** Adds queries to the saved ones. One whose name another query has gets a number; these new names are returned. */
+export function importQueries(queries: SavedQuery[]): string[] {
+  const all = new Map(saved.all().map(({ name, query }) => [name, query]));
+  const renamed = queries.flatMap(({ name, query }) => {
+    let free = name;
+    for (let number = 2; all.has(free) && all.get(free) !== query; number++) {
+      free = `${name} (${number})`;
+    }
+    all.set(free, query);
+    return free === name ? [] : free;
+  });
+  saveQueries(...[...all].map(([name, query]) => ({ name, query })));
+  return renamed;
+}
+
 export function forgetQuery(name: string): void {
   saved.set(saved.all().filter((one) => one.name !== name));
 }

@@ -10,8 +10,8 @@ import { DownloadCsv } from '../../parts/DownloadCsv';
 import { about, amount, count, duration, failedText } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
-import { FAILED, narrowed, type Condition } from '../../query/conditions';
-import { durationLiteral } from '../../query/selection';
+import { FAILED, narrowed } from '../../query/conditions';
+import { atLeast } from '../../query/selection';
 import { selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
@@ -169,7 +169,8 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
   const isTwin =
     /^"(-?[\d.]+|true|false)"$/.test(literal) &&
     groups.some((one) => one !== group && one.name === group.name && one.service === group.service);
-  const name = group.name === undefined ? <em>without</em> : visible(isTwin ? literal : group.name) || <em>empty</em>;
+  const blank = <em>{by === SERVICE ? 'unnamed' : 'empty'}</em>;
+  const name = group.name === undefined ? <em>without</em> : visible(isTwin ? literal : group.name) || blank;
   const isOfService = view.p === 'service';
   const [target, title] =
     by === SERVICE && group.service
@@ -255,11 +256,6 @@ function History({ group, range }: { group: Group; range: Range }) {
       />
     </svg>
   );
-}
-
-/** The server's quantiles are within 1% of a real duration. */
-function atLeast(seconds: number): Condition {
-  return { field: 'duration', operator: '>=', value: durationLiteral(0.985e9 * seconds, Math.floor) };
 }
 
 function times({ since, start, end }: View): View {

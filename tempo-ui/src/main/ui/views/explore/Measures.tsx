@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Incident } from '../../api/incidents';
 
@@ -8,6 +9,7 @@ import { seriesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { Loading, Problem } from '../../parts/Parts';
+import { atLeast } from '../../query/selection';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { FAILED, FULL_SERVICE, narrowed } from '../../query/conditions';
 import { alsoWith, fittedAnswer, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
@@ -152,7 +154,11 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
                   `${value.failed.toLocaleString('en')} in all · ${amount(value.failed / Math.max(1, value.all), 'share')}`,
                 )}
               />
-              <Durations answer={durations} {...marks} />
+              <Durations
+                answer={durations}
+                link={(seconds, text) => total(narrowed(value.spans, atLeast(seconds)), text).all}
+                {...marks}
+              />
             </>
           )}
         </div>
@@ -188,15 +194,17 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
 
 interface DurationsProps {
   answer: Answer<{ range: Range; series: Series[] } | undefined>;
+  /** A link to the spans that took at least so long. */
+  link(seconds: number, text: string): ComponentChildren;
   releases: Release[] | undefined;
   incidents: Incident[] | undefined;
 }
 
 /** The chart of the quantiles, which loads and fails on its own. */
-function Durations({ answer: { value, failure }, ...marks }: DurationsProps) {
+function Durations({ answer: { value, failure }, link, ...marks }: DurationsProps) {
   const totals = value?.series.map((one) => [
     `p${Math.round(100 * Number(labelOf(one, 'p')))}`,
-    amount(one.overall ?? 0, 'seconds'),
+    link(one.overall ?? 0, amount(one.overall ?? 0, 'seconds')),
   ]);
   return value ? (
     <Chart title="Duration" unit="seconds" {...value} {...marks} totals={Object.fromEntries(totals!)} />

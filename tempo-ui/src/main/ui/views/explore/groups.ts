@@ -80,6 +80,7 @@ export async function groupsOf(
   range: Range,
   signal: AbortSignal,
   sample?: Sample,
+  mayBeArray = true,
 ): Promise<Grouped> {
   const joins = joinHint(spans, by);
   const hints = sample ? `${joins}, ${SMALL_SCAN}` : joins;
@@ -125,7 +126,7 @@ export async function groupsOf(
     }
     counts.forEach((series) => addCount(series, Math.round(Number(series.value ?? 0))));
   }
-  if (ATTRIBUTE.test(by) && largestFirst().some(({ name }) => name === undefined)) {
+  if (mayBeArray && ATTRIBUTE.test(by) && largestFirst().some(({ name }) => name === undefined)) {
     const having = alsoWith(spans, `${by} != nil`);
     const counts = await valuesOf(`${having} | count_over_time() ${byFields} with (${hints})`, range, signal);
     if (counts.some((series) => valueOf(series, by).text === undefined)) {
@@ -194,11 +195,18 @@ async function groupsOfArrays(spans: string, by: string, range: Range, signal: A
   const { values } = await fieldValues(by, spans, range);
   const omitted = values.length > MOST_ELEMENTS ? ` Only ${MOST_ELEMENTS} values are listed.` : '';
   reportNote(signal, `A span with several values counts in the row of each.${omitted}`);
-  const parts = await Promise.all(
-    [...values.slice(0, MOST_ELEMENTS), 'nil'].map((value) =>
-      groupsOf(narrowed(spans, { field: by, operator: '=', value }), by, range, signal),
-    ),
+  const ofValues = [...values.slice(0, MOST_ELEMENTS), 'nil'].map((value) =>
+    groupsOf(narrowed(spans, { field: by, operator: '=', value }), by, range, signal),
   );
+  // No comparison holds for an empty array, and only a regular expression for maps and mixed arrays.
+  const hasElement = `${by} >= "" || ${by} >= 0 || ${by} < 0 || ${by} = true || ${by} = false`;
+  const others = { '[]': `${by} != nil && !(${by} =~ ".+")`, '{…}': `${by} =~ ".+"` };
+  const ofOthers = Object.entries(others).map(async ([name, test]): Promise<Grouped> => {
+    const condition = { field: '', operator: '', value: `(${test} && !(${hasElement}))` };
+    const { groups } = await groupsOf(narrowed(spans, condition), by, range, signal, undefined, false);
+    return { groups: async (later) => (await groups(later)).map((one) => ({ ...one, name, conditions: [condition] })) };
+  });
+  const parts = await Promise.all([...ofValues, ...ofOthers]);
   return { groups: async (later) => (await Promise.all(parts.map(({ groups }) => groups(later)))).flat() };
 }
 
@@ -247,7 +255,7 @@ export function seriesFor({ service, name, steps }: Group, by: string, measure: 
     .sort(([a], [b]) => a - b)
     .map(([at, step]) => ({ timestampMs: String(at), value: step[measure] }));
   return {
-    labels: [...(by === 'name' ? [label(SERVICE, service ?? '')] : []), label(by, name ?? '')],
+    labels: [...(by === 'name' ? [label(SERVICE, service ?? '')] : []), label(by, name ?? 'without')],
     // A step without spans has no duration.
     samples: measure === 'p95' ? samples.filter(({ value }) => value > 0) : samples,
   };
