@@ -1,4 +1,8 @@
 declare global {
+  /** The seed of the test run, for {@link randomOf}. */
+  var seed: number;
+  /** How many cases a property tries that asks the server. */
+  var tries: number;
   var tested: [name: string, failure: string][];
 }
 

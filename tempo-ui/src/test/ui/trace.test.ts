@@ -9,6 +9,7 @@ import { outlineOf, type Details } from '../../main/ui/trace/otlp';
 import { repeatsIn } from '../../main/ui/trace/repeats';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui/trace/rows';
 import { statementOf } from '../../main/ui/trace/statements';
+import { shareOf, windowOfWhole } from '../../main/ui/trace/timeAxis';
 import { treeOf } from '../../main/ui/trace/tree';
 import { equal, test } from './testing';
 
@@ -203,12 +204,41 @@ test('tokens may have the keys of a provider, and unknown ones have no sum', () 
   const model = { 'gen_ai.request.model': 'small' };
   equal(usage({ ...model, cache_read_input_tokens: '9', input_tokens: '4', 'usage.completion_tokens': '2' }), {
     model: 'small',
-    input: 4,
+    input: 13,
     output: 2,
   });
   equal(usage({ input_tokens: '4' }), {});
   const { calls, input, output } = annotationsOf(traceOf('a - 0 9'), () => detailsWith(model)).genAi;
   equal([calls, input, output], [1, undefined, undefined]);
+});
+
+test('cached tokens count once, whether or not the input includes them', () => {
+  const inputOf = (input: number, read: number, written: number) =>
+    usageOf(
+      detailsWith({
+        'gen_ai.usage.input_tokens': String(input),
+        'gen_ai.usage.cache_read.input_tokens': String(read),
+        'gen_ai.usage.cache_creation.input_tokens': String(written),
+      }).attributes,
+    ).input;
+  equal([inputOf(7, 900, 0), inputOf(907, 900, 0), inputOf(7, 900, 50), inputOf(957, 900, 50)], [907, 907, 957, 957]);
+});
+
+test('only long stretches in which no span runs are folded', () => {
+  const second = 1e9;
+  const windowOf = (...times: number[][]) =>
+    windowOfWhole(
+      traceOf(...times.map(([from, length], i) => `${i + 1} ${i > 0 ? 1 : '-'} ${from! * second} ${length! * second}`)),
+    );
+  const late = windowOf([0, 1], [0, 2], [3, 1], [150, 3]);
+  equal(late.idle, [{ from: 4 * second, to: 150 * second }]);
+  equal(
+    [0, 4, 77, 150, 153].map((at) => Math.round(100 * shareOf(late, at * second))),
+    [0, 48, 56, 64, 100],
+  );
+  equal(windowOf([0, 200], [150, 3]).idle, undefined);
+  equal(windowOf([0, 3], [8, 3]).idle, undefined);
+  equal(windowOf([0, 0.01], [0.5, 0.01]).idle, undefined);
 });
 
 test('siblings with the same start are ordered by their end', () => {

@@ -1,8 +1,8 @@
+import { inTracesOf, wholeTraces, withTracesOf } from '../../main/ui/query/combine';
 import { conditionsOf, FAILED, narrowed, queryOf } from '../../main/ui/query/conditions';
 import { marksFor } from '../../main/ui/query/marks';
-import { inTracesOf, wholeTraces } from '../../main/ui/query/spanFilters';
 import { withoutComments } from '../../main/ui/query/tokens';
-import { isPlain, retyped, splitTyped, withTracesOf } from '../../main/ui/query/typed';
+import { isPlain, retyped, splitTyped } from '../../main/ui/query/typed';
 import { spansWith, withWordsFunction } from '../../main/ui/query/words';
 import { withKnown } from '../../main/ui/views/search/useSearch';
 import { equal, test } from './testing';
@@ -40,7 +40,7 @@ test('words stay anywhere in the trace when their query is edited, marked or lin
   equal(queryOf(conditionsOf(query)!.slice(1)), '{ words("a }") }');
   equal(narrowed(query, FAILED), '({ words("a }") } && { }) | { name = "b" && span:outcome = "failed" }');
   equal(marksFor(query), '{ (name = "b") || (words("a") || words("}")) }');
-  equal(inTracesOf(query, '.c'), '({ words("a }") } && { name = "b" } && { .c }) | { .c }');
+  equal(inTracesOf(query, '.c'), '({ words("a }") } && { }) | ({ name = "b" } && { .c }) | { .c }');
   equal(narrowed('{ words("a") && .b = 1 }', FAILED), '{ words("a") && .b = 1 && span:outcome = "failed" }');
 });
 
@@ -91,9 +91,9 @@ test('results ask for details besides the hints of the user', () => {
   );
 });
 
-test('words with a filter after a structural query make no pipeline, so that stages can follow', () => {
+test('words with a filter after a structural query choose among its traces', () => {
   equal(
     withTracesOf('{ .a } > { .b }', '({ words("x") } && { }) | { kind = server }'),
-    '({ .a } > { .b }) && ({ words("x") }) && ({ kind = server })',
+    '({ words("x") } && { }) | ({ kind = server } && { }) | { .a } > { .b }',
   );
 });

@@ -34,6 +34,8 @@ export interface Diagnosis {
     path?: string;
     /** The route in another service, if the name is only a method. */
     operation?: string;
+    /** Of the root, without work that outlasts it. */
+    durationNanos?: string;
     /** The weight of a sampled trace. */
     adjustedCount?: number;
     /** Whether the trace is only a call or a connection, which nobody asked for. */

@@ -1,7 +1,7 @@
 import { reportGaps } from '../state/missing';
 import { noteRefusals } from '../state/refused';
 import { noteServerTime } from '../state/serverClock';
-import { askForSignIn } from '../state/signIn';
+import { askForSignIn, noteTenant } from '../state/signIn';
 import { currentView } from '../state/url';
 
 /** A range in a query: line and column start at one; column and length are in code points. */
@@ -108,6 +108,7 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
     noteServerTime(response.headers.get('date'));
     reportGaps(response.headers, options.signal);
     noteRefusals(response.headers);
+    noteTenant(tenant, response.headers);
     return response;
   }
   const error = await errorOf(response);

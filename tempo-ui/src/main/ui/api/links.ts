@@ -14,6 +14,11 @@ export interface LinkedSpan {
   spanId: string;
   service: string;
   name: string;
+  /** Whether it sends or receives a message. */
+  isMessaging: boolean;
+  /** Unix nanoseconds. */
+  start: bigint;
+  end: bigint;
 }
 
 /** How far apart in time the ends of a link are looked for. */
@@ -38,13 +43,16 @@ export async function targetsOf(links: Link[], near: Range, signal: AbortSignal)
 }
 
 export async function linkedSpans(filter: string, range: Range, signal: AbortSignal): Promise<LinkedSpan[]> {
-  const query = `${filter} | select(name, ${SERVICE}) with (details=true)`;
+  const query = `${filter} | select(name, kind, ${SERVICE}) with (details=true)`;
   return (await tracesOf({ query, range, limit: MOST_LINKS }, signal)).flatMap((trace) =>
-    (trace.spanSets?.[0]?.spans ?? []).map(({ spanID, name = '', attributes }) => ({
+    (trace.spanSets?.[0]?.spans ?? []).map(({ spanID, name = '', attributes, startTimeUnixNano, durationNanos }) => ({
       trace,
       spanId: spanID,
       service: textAt(attributes, 'service.name') ?? '',
       name,
+      isMessaging: ['producer', 'consumer'].includes(textAt(attributes, 'kind') ?? ''),
+      start: BigInt(startTimeUnixNano),
+      end: BigInt(startTimeUnixNano) + BigInt(durationNanos ?? 0),
     })),
   );
 }

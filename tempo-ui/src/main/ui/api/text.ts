@@ -9,6 +9,9 @@ export interface Interpretation {
   correction?: string;
   /** Set if the text names a trace. */
   traceID?: string;
+  /** The range in which the stored traces that it names start, in unix seconds. */
+  traceStart?: number;
+  traceEnd?: number;
 }
 
 export interface Suggestions {

@@ -24,6 +24,8 @@ interface Props {
 }
 
 const SHOWN = 5;
+/** Characters of a value, which wraps. */
+const LONGEST = 100;
 
 export function withoutScope(field: string): string {
   return field.replace(/^(resource|span)\./, '');
@@ -61,7 +63,7 @@ export function ShareCard({ title, mark, notes = [], values, total, hasMore }: P
       </thead>
       <tbody>
         {shown.map(({ text, selected, others, link }) => {
-          const label = visible(shortened(text, 30)) || <em>empty</em>;
+          const label = visible(shortened(text, LONGEST)) || <em>empty</em>;
           return (
             <tr>
               <th scope="row" title={visible(text)}>

@@ -18,7 +18,7 @@ import { QueryBox } from './QueryBox';
 import { QueryChip } from './QueryChip';
 import { RangeField } from './RangeField';
 import { withoutComments } from './tokens';
-import { translate } from './translate';
+import { timeOfListed, translate } from './translate';
 import { isPlain, retyped } from './typed';
 import { withWordsFunction } from './words';
 
@@ -53,12 +53,12 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
   const [notInterpreted, setNotInterpreted] = useState<unknown>();
   const interpreting = useRef<AbortController>();
   useEffect(() => () => interpreting.current?.abort(), []);
-  const runQuery = (q: string, typed = q) => {
+  const runQuery = (q: string, typed = q, time?: View) => {
     setDraft(typed);
     const now = currentView();
     const parameters = { q, typed: typed === q ? undefined : typed };
-    if (q !== (now.q ?? '')) {
-      change({ ...parameters, limit: undefined });
+    if (q !== (now.q ?? '') || time) {
+      change({ ...parameters, ...time, limit: undefined });
       return;
     }
     if (typed !== typedIn(now)) {
@@ -92,7 +92,7 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
         const { q, since, start, end, order } = currentView();
         show({ p: 'trace', id: answer.traceID, q, since, start, end, order });
       } else {
-        runQuery(answer.query, typed.trim());
+        runQuery(answer.query, typed.trim(), timeOfListed(answer, range()));
       }
     } catch (reason) {
       if (!signal.aborted) {
@@ -159,7 +159,8 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
       {notes.map((text) => (
         <p class="note">{visible(text)}</p>
       ))}
-      {failure !== undefined && !mistake && <Problem failure={failure} />}
+      {/* Only the query field shows a mistake. */}
+      {failure !== undefined && (!mistake || isChip) && <Problem failure={failure} />}
     </>
   );
 }

@@ -113,15 +113,6 @@ export function queryOf(conditions: Condition[]): string {
   return conditions.length === 0 ? '' : `{ ${conditions.map(conditionText).join(' && ')} }`;
 }
 
-/** Operands of `&&` that together find the traces of a span filter. No stage may follow an `&&` of pipelines. */
-export function operandsOf(spans: string): string[] {
-  const conditions = conditionsOf(spans) ?? [];
-  const words = conditions.filter(({ anywhere }) => anywhere).map((one) => [one]);
-  return words.length > 0
-    ? [...words, conditions.filter(({ anywhere }) => !anywhere)].map(queryOf).filter(Boolean)
-    : [spans];
-}
-
 /** The conditions of a query's span filter, ignoring later stages; undefined if it is more than one `{ a && b }`. */
 export function filterOf(query: string): Condition[] | undefined {
   return conditionsOf(stagesOf(query).spans);

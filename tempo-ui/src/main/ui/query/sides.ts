@@ -2,8 +2,9 @@ import type { Sides } from '../api/changes';
 import { SERVICE, VERSION } from '../api/releases';
 import { latestOf, type Range } from '../state/range';
 import type { View } from '../state/url';
-import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, narrowed, queryOf, wantsTraces } from './conditions';
-import { inTracesOf, selecting } from './spanFilters';
+import { inTracesOf, keptBy } from './combine';
+import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, queryOf, wantsTraces } from './conditions';
+import { selecting } from './spanFilters';
 import { wordsOf } from './tokens';
 
 /** What the traces are compared with: an earlier time or run, the rest of the range, or another version. */
@@ -68,13 +69,7 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
       };
     }
     case 'rest': {
-      const filter = selectionFilter(view);
-      const conditions = conditionsOf(filter);
-      const selected = !conditions
-        ? `${query} | ${filter}`
-        : conditions.length > 0
-          ? narrowed(query, ...conditions)
-          : query;
+      const selected = keptBy(query, selectionFilter(view));
       // If nothing is selected within the query, the others are outside of it.
       const others = selected === query && !part && !asksForErrors(query) ? '{ }' : withoutErrors(query);
       return { current: { query: selected, range: part ?? range }, baseline: { query: others, range } };

@@ -1,8 +1,7 @@
 import { occupied, seriesOf, SMALLEST_SCAN, stepOf, withHint } from '../api/metrics';
 import type { Range } from '../state/range';
-import { conditionsOf, narrowed, operandsOf, queryOf, splitExclusion, type Condition } from './conditions';
+import { conditionsOf, narrowed, splitExclusion } from './conditions';
 import { stagesOf } from './stages';
-import { tokenize } from './tokens';
 
 /** Requests are the entry spans of services, and the roots of traces unless they are calls. */
 export const REQUESTS = 'kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)';
@@ -15,38 +14,6 @@ export function selecting(query: string): string {
 /** The spans of a query that also match an expression. */
 export function alsoWith(query: string, expression: string): string {
   return narrowed(selecting(query), { field: '', operator: '', value: `(${expression})` });
-}
-
-function hasPipe(query: string): boolean {
-  return tokenize(query).some(({ text }) => text === '|');
-}
-
-const ALL = /^(\{\s*\})?$/;
-
-/**
- * All spans of the traces that a query finds; empty for all traces. After a pipeline, TraceQL can only reach the
- * pipeline's own spans.
- *
- * @param filter leaves out the traces without such a span, and may leave out other spans
- */
-export function wholeTraces(query: string, filter = '{ }'): string {
-  const { stage, rest } = splitExclusion(selecting(query));
-  const traces = operandsOf(rest).join(' && ');
-  const isKept = hasPipe(traces) || rest.endsWith('&& { })');
-  const all = ALL.test(rest) || rest === filter ? '' : isKept ? rest : `(${traces} && ${filter})`;
-  return [stage, all].filter(Boolean).join(' | ');
-}
-
-/** The spans that match an expression, anywhere in the traces that a query finds. */
-export function inTracesOf(query: string, expression: string): string {
-  const filter = `{ ${expression} }`;
-  return [wholeTraces(query, filter), filter].filter(Boolean).join(' | ');
-}
-
-/** Narrows a span filter to the traces in which any span meets a condition. A pipeline cannot be an operand of `&&`. */
-export function inTracesWith(spans: string, condition: Condition): string {
-  const filter = queryOf([condition]);
-  return hasPipe(spans) ? `(${filter} && { }) | ${spans}` : `(${spans}) && ${filter}`;
 }
 
 /** Whether a query leaves open which of a service's spans are meant. */

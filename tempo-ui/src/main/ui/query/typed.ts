@@ -1,14 +1,5 @@
 import { fieldName } from '../api/fields';
-import {
-  conditionText,
-  filterOf,
-  operandsOf,
-  queryOf,
-  splitExclusion,
-  withWordsAnywhere,
-  type Condition,
-} from './conditions';
-import { stagesOf, written } from './stages';
+import { conditionText, filterOf, splitExclusion, type Condition } from './conditions';
 import { withoutComments, wordsOf } from './tokens';
 import { plain } from './words';
 
@@ -84,22 +75,6 @@ export function splitTyped(typed: string): { traceQl: string; text: string } {
     /^(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
     !/^(and|or)$/i.test(text);
   return isSplit ? { traceQl, text } : { traceQl: '', text: typed };
-}
-
-/** Narrows a query to the traces that another one finds too. */
-export function withTracesOf(query: string, other: string): string {
-  const stages = stagesOf(query);
-  const { stage, rest } = splitExclusion(other);
-  const wanted = [stages.spans, rest].filter((spans) => !/^(\{\s*\})?$/.test(spans));
-  const both = wanted.every((spans) => filterOf(spans))
-    ? queryOf(wanted.flatMap((spans) => withWordsAnywhere(filterOf(spans)!)))
-    : wanted.length > 1
-      ? wanted
-          .flatMap(operandsOf)
-          .map((spans) => `(${spans})`)
-          .join(' && ')
-      : wanted[0];
-  return written({ ...stages, spans: [stage, both].filter(Boolean).join(' | ') });
 }
 
 /**

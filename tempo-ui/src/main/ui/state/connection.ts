@@ -9,6 +9,7 @@ const EVERY_MILLIS = 4000;
 const EVERY_MILLIS_IN_OUTAGE = 2000;
 const DEADLINE_MILLIS = 5000;
 
+let isApiSuspect = false;
 const unreachable = new Store(false);
 const probes = new QueryObserver(cache, {
   queryKey: ['probe'],
@@ -18,18 +19,25 @@ const probes = new QueryObserver(cache, {
   refetchInterval: ({ state }) => (state.data ? EVERY_MILLIS : EVERY_MILLIS_IN_OUTAGE),
 });
 
-/** The page itself needs no token, and every proxy forwards it. */
-function head(credentials: RequestCredentials): Promise<Response> {
+function head(address: string, credentials: RequestCredentials): Promise<Response> {
   const signal = AbortSignal.timeout(DEADLINE_MILLIS);
-  return fetch('./', { method: 'HEAD', cache: 'no-store', redirect: 'manual', credentials, signal });
+  return fetch(address, { method: 'HEAD', cache: 'no-store', redirect: 'manual', credentials, signal });
 }
 
+/**
+ * The page itself needs no token, and every proxy forwards it. A proxy may send the API elsewhere, so that is probed
+ * too once a request has failed.
+ */
 async function responds(): Promise<boolean> {
   try {
-    return (await head('same-origin')).status < 500;
+    if ((await head('./', 'same-origin')).status >= 500) {
+      return false;
+    }
+    isApiSuspect &&= (await head('../api/echo', 'same-origin')).status >= 500;
+    return !isApiSuspect;
   } catch {
     // Without HTTP/2, slow queries may hold all six connections of the browser. Anonymous requests have others.
-    return (await head('omit').catch(() => undefined))?.ok ?? false;
+    return (await head('./', 'omit').catch(() => undefined))?.ok ?? false;
   }
 }
 
@@ -45,8 +53,9 @@ export function watchConnection(onRecovery: () => void): void {
   });
 }
 
-/** Probes at once. */
+/** Probes at once, since a request has failed. */
 export function probe(): void {
+  isApiSuspect = true;
   void probes.refetch({ cancelRefetch: false });
 }
 

@@ -24,6 +24,8 @@ const RELOAD = 'reload';
 
 const challenge = new Store<Challenge | undefined>(undefined);
 const session = new Store<Session | undefined>(undefined);
+/** By the tenant that requests have named, the one that the server has answered for. */
+const served = new Store(new Map<string | undefined, string>());
 /** One origin may have several servers below different paths. */
 const tabs = new BroadcastChannel(`tempo ${location.pathname}`);
 tabs.onmessage = ({ data }) => {
@@ -72,13 +74,32 @@ export function withSession(use: (session: Session) => void): void {
   }
 }
 
+/**
+ * Notes whose data a response has. If the same request now gets another tenant's, the page reloads, so that it does not
+ * mix them.
+ */
+export function noteTenant(asked: string | undefined, headers: Headers): void {
+  const tenant = headers.get('x-tempo-tenant');
+  const known = served.value.get(asked);
+  if (tenant && !known) {
+    served.set(new Map(served.value).set(asked, tenant));
+  } else if (tenant && tenant !== known) {
+    location.reload();
+  }
+}
+
 /** The tenant whose data the page shows; undefined without multitenancy. */
 export function realTenant(): string | undefined {
-  return currentView().tenant ?? session.value?.tenant;
+  const { tenant } = currentView();
+  const real = served.value.get(tenant);
+  // The server sorts the names of several tenants.
+  const isAsked = real === [...new Set(tenant?.split('|'))].sort().join('|');
+  return (isAsked ? undefined : real) ?? tenant ?? session.value?.tenant;
 }
 
 export function useRealTenant(): string | undefined {
   useView();
   useStore(session);
+  useStore(served);
   return realTenant();
 }

@@ -40,6 +40,11 @@ const OUTPUT_TOKENS = [
   'ai.usage.completionTokens',
   'llm.token_count.completion',
 ];
+/** Counts of input tokens that were read from a provider's cache, and that were written to it. */
+const CACHED_TOKENS = [
+  /(cache_?read([._]?input)?_?tokens|cached_?(input_?|content_?)?token(s|_?count)|[._]cache_read)$/i,
+  /(cache_?(creation|write)([._]?input)?_?tokens|[._]cache_write)$/i,
+];
 /** On a span that names a model, tokens may also have the keys of a provider's API, such as `usage.prompt_tokens`. */
 const PROVIDERS_INPUT = /^(\w+\.)?(response\.)?(usage(_?metadata)?[._])?(input|prompt)_?token(s|_?count)$/i;
 const PROVIDERS_OUTPUT =
@@ -58,7 +63,14 @@ export function usageOf(attributes: Attribute[]): Usage {
     );
     return count === undefined ? undefined : Number(count);
   };
-  return { model, input: tokens(INPUT_TOKENS, PROVIDERS_INPUT), output: tokens(OUTPUT_TOKENS, PROVIDERS_OUTPUT) };
+  const reported = tokens(INPUT_TOKENS, PROVIDERS_INPUT);
+  const cached = CACHED_TOKENS.reduce((sum, keys) => {
+    const text = textOf((model ? attributes : own).find(({ key }) => keys.test(key))?.value);
+    return sum + (/^\d+$/.test(text) ? Number(text) : 0);
+  }, 0);
+  // By the conventions, the input includes cached tokens. Some libraries report only the others.
+  const input = cached > (reported ?? 0) ? cached + (reported ?? 0) : reported;
+  return { model, input, output: tokens(OUTPUT_TOKENS, PROVIDERS_OUTPUT) };
 }
 
 /** Such a span names the agent's model, but does not call it. */

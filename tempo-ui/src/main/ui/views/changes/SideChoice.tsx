@@ -5,7 +5,7 @@ import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 import { interpret } from '../../api/text';
 import { visible } from '../../api/values';
-import { count, duration, time } from '../../parts/format';
+import { count, duration, timeRange } from '../../parts/format';
 import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { Problem } from '../../parts/Parts';
 import { FAILED_REQUESTS } from '../../query/conditions';
@@ -118,7 +118,7 @@ function SelectedTime({ view }: { view: View }) {
   const part = selectedRange(view);
   return part ? (
     <span class="chip">
-      {`${time(part.start * 1000)} – ${time(part.end * 1000)}`}
+      {timeRange(part.start * 1000, part.end * 1000)}
       <button type="button" aria-label="Remove the selected time" onClick={() => change(WHOLE_TIME)}>
         ×
       </button>

@@ -5,8 +5,9 @@ import type { Annotations } from '../../trace/annotations';
 import type { Change, Comparison } from '../../trace/comparison';
 import { after, endOf, type Trace } from '../../trace/model';
 import type { Folding, Rows } from '../../trace/rows';
-import { Bar, Beside, JoinedParts, type Part } from '../trace/Bars';
-import { SpanTree, type SpanRow, type Window } from '../trace/SpanTree';
+import type { Part, Window } from '../../trace/timeAxis';
+import { Bar, Beside, JoinedParts } from '../trace/Bars';
+import { SpanTree, type SpanRow } from '../trace/SpanTree';
 import { About } from '../trace/Waterfall';
 
 /** Labels take this multiple of a duration label's width, but at most this percentage of the total width. */

@@ -4,8 +4,8 @@ import { about, count } from '../../parts/format';
 import { Warnings } from '../../parts/Parts';
 import { serviceCondition } from '../../parts/services';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
+import { inTracesWith } from '../../query/combine';
 import { conditionText, OPERATION, type Condition } from '../../query/conditions';
-import { inTracesWith } from '../../query/spanFilters';
 import { linkTo, type View } from '../../state/url';
 import { spansOf } from './groupQuery';
 

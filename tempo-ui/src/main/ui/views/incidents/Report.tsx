@@ -16,6 +16,7 @@ import { frameworkSpansIn } from '../../trace/framework';
 import { errorsIn } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, rowsOf } from '../../trace/rows';
+import { windowOfWhole } from '../../trace/timeAxis';
 import { notesOn } from '../trace/TraceView';
 import { Waterfall } from '../trace/Waterfall';
 import { Figure, newestTraces, RootCause, Summary } from './IncidentParts';
@@ -121,7 +122,7 @@ function ExampleTrace({ open, diagnosis, annotations }: Example) {
           trace={trace}
           rows={rows}
           folding={folding}
-          window={{ from: 0, to: Math.max(1, trace.duration) }}
+          window={windowOfWhole(trace)}
           selected={-1}
           matches={[]}
           errors={errors}

@@ -3,7 +3,7 @@ import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { about, amount, failedText } from '../../parts/format';
 import type { View } from '../../state/url';
-import { nodeLink, tracesLink } from './links';
+import { nodeLink, slowestLink, tracesLink } from './links';
 
 /** The table cell with one end of a call. */
 export function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View }) {
@@ -69,7 +69,13 @@ export function Figures({ edge, view }: { edge: Edge; view: View }) {
           >{` · ${refused.toLocaleString('en')} refused`}</a>
         )}
       </td>
-      <td>{hasDurations(edge) && amount(p95Ms / 1000, 'seconds')}</td>
+      <td>
+        {hasDurations(edge) && (
+          <a href={slowestLink(edge, view)} title="Show those that took this long or longer">
+            {amount(p95Ms / 1000, 'seconds')}
+          </a>
+        )}
+      </td>
     </>
   );
 }

@@ -1,13 +1,27 @@
 import type { Edge, MapNode } from '../../api/map';
 import { serviceLink } from '../../parts/services';
-import { inTracesOf, wholeTraces } from '../../query/spanFilters';
+import { inTracesOf, wholeTraces } from '../../query/combine';
+import { conditionText } from '../../query/conditions';
+import { atLeast } from '../../query/selection';
 import { typedIn } from '../../state/chosen';
 import { linkTo, type View } from '../../state/url';
 
 /** The search that finds exactly the spans that an edge counts, or those with one outcome. */
-export function tracesLink({ condition }: Edge, { q = '', since, start, end }: View, outcome?: string): string {
+export function tracesLink(edge: Edge, view: View, outcome?: string): string {
+  return callsLink(edge, view, outcome ? `${outcome} calls` : 'calls', outcome && `span:callOutcome = "${outcome}"`);
+}
+
+/** The search for the calls of an edge that took at least its p95. */
+export function slowestLink(edge: Edge, view: View): string {
+  return callsLink(edge, view, 'slowest calls', conditionText(atLeast(edge.p95Ms / 1000)));
+}
+
+function callsLink({ condition, from, to }: Edge, view: View, calls: string, also?: string): string {
+  const { q = '', since, start, end } = view;
+  const [caller, callee] = [from, to].map((id) => id.replace(/^\w+:/, '') || 'unnamed');
   return linkTo({
-    q: inTracesOf(q, outcome ? `${condition} && span:callOutcome = "${outcome}"` : condition),
+    q: inTracesOf(q, also ? `${condition} && ${also}` : condition),
+    label: `${calls} from ${caller} to ${callee}${q && `, in ${view.label ?? `traces with ${typedIn(view)}`}`}`,
     since,
     start,
     end,

@@ -17,6 +17,7 @@ export function Account() {
   useEffect(() => (challenge ? dialog.current?.showModal() : dialog.current?.close()), [challenge]);
   const own = tenants.includes('*') ? [] : tenants;
   const foreign = tenant !== undefined && own.length > 0 && !own.includes(tenant);
+  const isAsked = !tenant || tenant === shownTenant;
   useEffect(() => {
     if (!tenant && own.length > 1) {
       change({ tenant: own[0] }, true);
@@ -24,7 +25,7 @@ export function Account() {
   }, [tenant, own.join()]);
   return (
     <>
-      {own.length > 1 || foreign ? (
+      {isAsked && (own.length > 1 || foreign) ? (
         <select
           class="tenant"
           aria-label="Tenant"
@@ -37,7 +38,7 @@ export function Account() {
             </option>
           ))}
         </select>
-      ) : own.length === 0 && tenant ? (
+      ) : isAsked && own.length === 0 && tenant ? (
         <button
           type="button"
           class="tenant"
@@ -84,6 +85,17 @@ export function Account() {
         </dialog>
       )}
     </>
+  );
+}
+
+/** Says so if the page has the data of another tenant than its address names. */
+export function OtherTenantNote() {
+  const { tenant } = useView();
+  const shown = useRealTenant();
+  return !tenant || tenant === shown ? null : (
+    <p class="note outage other-tenant" role="alert">
+      {visible(`This page shows the tenant ${shown}. Its link asks for ${tenant}, but a proxy has replaced that.`)}
+    </p>
   );
 }
 

@@ -9,7 +9,7 @@ import { currentSettings, prefer, useSettings, type Settings } from '../../state
 import { useStore } from '../../state/store';
 import { addressOf, useView, type View } from '../../state/url';
 import { Search } from '../search/Search';
-import { Account } from './Account';
+import { Account, OtherTenantNote } from './Account';
 import { HeaderMenu } from './HeaderMenu';
 import { ConnectionBanner, OutageBanner } from './OutageBanner';
 import { useTraceQl } from './plainQuery';
@@ -124,6 +124,7 @@ export function Page() {
         </button>
       </header>
       <ConnectionBanner />
+      <OtherTenantNote />
       {page !== 'status' && <OutageBanner />}
       {refused && <RefusalNote until={refused} anyTime={page === 'status'} />}
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>

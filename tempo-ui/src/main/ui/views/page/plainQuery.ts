@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 
-import { translate } from '../../query/translate';
+import { timeOfListed, translate } from '../../query/translate';
 import { isPlain } from '../../query/typed';
 import { useAnswer } from '../../state/answer';
 import { typedIn } from '../../state/chosen';
@@ -15,9 +15,10 @@ export function useTraceQl(view: View): boolean {
   const { failure } = useAnswer(
     async (signal) => {
       if (!isReady) {
-        const { query, traceID } = await translate(q, rangeOf(view), signal);
-        setAsItIs(query);
-        change(traceID ? { p: 'trace', id: traceID, q: undefined } : { q: query, typed: q }, true);
+        const meant = await translate(q, rangeOf(view), signal);
+        const search = { q: meant.query, typed: q, ...timeOfListed(meant, rangeOf(view)) };
+        setAsItIs(meant.query);
+        change(meant.traceID ? { p: 'trace', id: meant.traceID, q: undefined } : search, true);
       }
     },
     [q, isReady, view.tenant],

@@ -8,11 +8,7 @@ import { stagesOf, written } from '../../query/stages';
 import { scoped } from '../../query/typed';
 import { rangeOf } from '../../state/range';
 import { change, currentView, type View } from '../../state/url';
-
-/** The name that a field has in results. */
-export function keyOf(field: string): string {
-  return field.replace(/^(parent\.)?(span|resource|event|link|instrumentation)?\./, '').replace(/^"(.*)"$/, '$1');
-}
+import { headingOf } from './fields';
 
 function show(columns: string[]): void {
   change({ q: written({ ...stagesOf(currentView().q ?? ''), columns }) });
@@ -25,10 +21,10 @@ export function ColumnNames({ columns }: { columns: string[] }) {
       <span>Matching spans</span>
       {columns.map((column) => (
         <span title={column}>
-          <span>{visible(keyOf(column))}</span>
+          <span>{visible(headingOf(column, columns))}</span>
           <button
             type="button"
-            aria-label={`Remove the column ${keyOf(column)}`}
+            aria-label={`Remove the column ${headingOf(column, columns)}`}
             onClick={() => show(columns.filter((one) => one !== column))}
           >
             ×

@@ -17,6 +17,7 @@ import type { Range } from '../../state/range';
 import { useClockSkew } from '../../state/serverClock';
 import { currentView, linkChoosing, type View } from '../../state/url';
 import { CURSOR_LASTS_MILLIS } from './following';
+import { Clear } from './Clear';
 import { newestFirst, Results, startMillis } from './Results';
 import { withKnown } from './useSearch';
 
@@ -126,6 +127,7 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
           </a>
         </div>
         <Results traces={reason.traces} view={{}} />
+        <Clear />
       </>
     );
   }

@@ -18,10 +18,13 @@ import {
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
-import { ColumnNames, keyOf } from './Columns';
+import { ColumnNames } from './Columns';
+import { headingOf, isOf, KNOWN, readerOf, serviceOfSpan, type FieldValue } from './fields';
 import { folded } from './folding';
 
 const MOST_SERVICES = 3;
+/** A request's own duration is shown if it is less than this share of its trace's. */
+const OUTLASTED = 0.8;
 /** The fields that the line of a cause already tells. */
 const OF_ERROR = /^(span:|statusMessage$|exception\.(type|message)$|error\.type$)/;
 
@@ -35,6 +38,11 @@ export function startMillis(trace: FoundTrace): number {
 
 export function nanosOf(trace: FoundTrace): number {
   return Number(trace.durationNanos ?? 1e6 * (trace.durationMs ?? 0));
+}
+
+/** The nanoseconds of the root span, without work that outlasts it; undefined if it is missing. */
+export function requestNanosOf({ request }: FoundTrace): number | undefined {
+  return request?.durationNanos === undefined ? undefined : Number(request.durationNanos);
 }
 
 /** Whether the request failed, rather than was refused or got over its errors. */
@@ -225,6 +233,7 @@ function Row({ trace, service, longest, runs, view }: RowProps) {
   const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
   const { service: first, name, path } = requestOf(trace);
   const others = stats.map(([name]) => name).filter((name) => name !== first);
+  const own = requestNanosOf(trace) ?? Infinity;
   return (
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
@@ -255,6 +264,11 @@ function Row({ trace, service, longest, runs, view }: RowProps) {
       <span class="long">
         <i style={{ width: `calc((100% - 5.5em) * ${nanosOf(trace) / longest})` }} />
         <span>{duration(nanosOf(trace))}</span>
+        {own < OUTLASTED * nanosOf(trace) && (
+          <span class="request" title="The request itself; other work in its trace went on after it">
+            {`request ${duration(own)}`}
+          </span>
+        )}
       </span>
       <span class="many">
         {spans.toLocaleString('en')}
@@ -270,20 +284,29 @@ function Row({ trace, service, longest, runs, view }: RowProps) {
   );
 }
 
+/** The field that spans are grouped by, or an aggregate of a group. */
+export function groupName(key: string): string {
+  return key.replace(/^by\((.*)\)$/, '$1');
+}
+
+function cellText(value: FieldValue): string {
+  return typeof value === 'number' ? duration(value) : visible(textOf(value));
+}
+
 /**
  * The matching spans, with the values of the columns and of the fields that the query compares. Without columns, one
  * span represents all.
  */
 function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
-  const columns = stagesOf(view.q ?? '').columns.map(keyOf);
+  const { columns } = stagesOf(view.q ?? '');
+  const readers = columns.map((column) => readerOf(column, view.q ?? ''));
   // Values that the query itself fixes are not shown.
-  const equal = (filterOf(view.q ?? '') ?? [])
-    .filter(({ operator }) => operator === '=')
-    .map(({ field }) => keyOf(field));
-  const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
+  const equal = (filterOf(view.q ?? '') ?? []).filter(({ operator }) => operator === '=').map(({ field }) => field);
+  const isKnown = (key: string) =>
+    [...KNOWN, 'nestedSetParent', ...columns, ...equal].some((field) => isOf(key, field));
   const { name, path = '' } = requestOf(trace);
   const isRoot = (span: FoundSpan) =>
-    span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName;
+    span.name === trace.rootTraceName && serviceOfSpan(span) === trace.rootServiceName;
   // How many spans have a word is of no interest.
   const isOfWords = conditionsOf(splitExclusion(stagesOf(view.q ?? '').spans).rest)?.every(isWords);
   const isInRow = (value: string) => [path, name, ...name.split(' ')].includes(value);
@@ -294,21 +317,18 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
     attributes.length === 0 &&
     spans.some((span) =>
       span.spanID === trace.cause?.spanID
-        ? (span.attributes ?? []).every(({ key }) => known.includes(key) || OF_ERROR.test(key))
-        : isRoot(span) &&
-          (span.attributes ?? []).every(({ key, value }) => known.includes(key) || isInRow(textOf(value))),
+        ? (span.attributes ?? []).every(({ key }) => isKnown(key) || OF_ERROR.test(key))
+        : isRoot(span) && (span.attributes ?? []).every(({ key, value }) => isKnown(key) || isInRow(textOf(value))),
     );
   const showsOnlyValues = (span: FoundSpan) =>
-    isOfWords && columns.length === 0 && isRoot(span) && span.attributes?.some(({ key }) => !known.includes(key));
+    isOfWords && columns.length === 0 && isRoot(span) && span.attributes?.some(({ key }) => !isKnown(key));
   return (trace.spanSets ?? [])
     .filter((one) => !repeats(one))
     .map(({ spans = [], matched = 0, attributes = [] }) => (
       <ul class="matches">
         {attributes.length > 0 && (
           <li class="rest">
-            {attributes
-              .map(({ key, value }) => visible(`${key.replace(/^by\((.*)\)$/, '$1')} = ${textOf(value)}`))
-              .join(', ')}
+            {attributes.map(({ key, value }) => visible(`${groupName(key)} = ${textOf(value)}`)).join(', ')}
           </li>
         )}
         {(columns.length > 0 ? spans : spans.slice(0, 1)).map((span, i, shown) => (
@@ -320,7 +340,7 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
               <span class="what">
                 {!showsOnlyValues(span) && (
                   <>
-                    <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
+                    <Service name={serviceOfSpan(span) || 'unnamed'} />
                     <span>{visible(span.name ?? span.spanID)}</span>
                     <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
                     {i === shown.length - 1 && matched > shown.length && (
@@ -329,16 +349,19 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
                   </>
                 )}
                 {(span.attributes ?? [])
-                  .filter(({ key }) => !known.includes(key))
+                  .filter(({ key }) => !isKnown(key))
                   .map(({ key, value }) => (
                     <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 84)}`)}</code>
                   ))}
               </span>
-              {columns.map((column) => (
-                <span class="value" data-name={column}>
-                  {visible(textAt(span.attributes, column) ?? '')}
-                </span>
-              ))}
+              {columns.map((column, at) => {
+                const text = cellText(readers[at]!(trace, span));
+                return (
+                  <span class="value" data-name={headingOf(column, columns)} title={shortened(text, 500)}>
+                    {text}
+                  </span>
+                );
+              })}
             </a>
           </li>
         ))}

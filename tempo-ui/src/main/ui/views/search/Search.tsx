@@ -11,6 +11,7 @@ import { addressOf, change, linkTo, useView, type View } from '../../state/url';
 import { later } from '../../parts/later';
 import { typedIn } from '../../state/chosen';
 import { AddColumn } from './Columns';
+import { folded } from './folding';
 import { useFollowing } from './following';
 import { leaveResults, takeResults } from './lastResults';
 import { Overview, useCounts } from './Overview';
@@ -93,6 +94,12 @@ export function Search() {
   const [newer, older] = newestFirst(traces.filter(({ traceID }) => chosen.includes(traceID)));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
 
+  // After *Show more*, the list is longer than its limit.
+  const withAllRows = () => {
+    const { requests } = folded(traces, state.query ?? '');
+    return requests > limit ? { ...view, limit: String(requests) } : view;
+  };
+
   const limits = useBannerForMessage(answer.message);
   const status = cancelled ? (
     <span>The search was cancelled before it had looked everywhere.</span>
@@ -132,7 +139,7 @@ export function Search() {
             )}
             <AddColumn view={view} />
             <Copy
-              text={() => fixedAddress(view, settled ?? state.refreshed ?? range)}
+              text={() => fixedAddress(withAllRows(), settled ?? state.refreshed ?? range)}
               label="Copy a link to these results, with fixed times"
             >
               Copy link

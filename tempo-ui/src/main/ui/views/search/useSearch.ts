@@ -11,11 +11,10 @@ import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import type { View } from '../../state/url';
 import { CANCELLED } from '../../state/work';
+import { KNOWN } from './fields';
 import { folded } from './folding';
 import { isArriving, nanosOf, startMillis } from './Results';
 
-/** The fields that results show of each span. */
-const KNOWN = ['name', 'resource.service.name', 'status'];
 /** The characters that a row shows of a value in which words were found. */
 const EXCERPT = 80;
 /** With more traces than this still arriving, the traffic is steady. */

@@ -1,8 +1,8 @@
 import type { Edge } from '../../api/map';
 import { Problem } from '../../parts/Parts';
 import { serviceCondition } from '../../parts/services';
+import { inTracesOf } from '../../query/combine';
 import { conditionText } from '../../query/conditions';
-import { inTracesOf } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { reportEstimate } from '../../state/work';
 import { groupsOf, ORDERS } from '../explore/groups';

@@ -1,13 +1,7 @@
 import type { ComponentChildren } from 'preact';
 
 import { spanDuration } from '../../parts/format';
-import type { Window } from './SpanTree';
-
-/** A time interval, in nanoseconds from the start of the trace. */
-export interface Part {
-  from: number;
-  to: number;
-}
+import { shareOf, type Part, type Window } from '../../trace/timeAxis';
 
 /** A bar for an interval; nothing if it is out of view. */
 export function Bar({ window, kind, from, to }: { window: Window; kind: string } & Part) {
@@ -18,7 +12,7 @@ export function Bar({ window, kind, from, to }: { window: Window; kind: string }
 }
 
 function percentOf(window: Window, at: number): number {
-  return Math.min(100, Math.max(0, (100 * (at - window.from)) / (window.to - window.from)));
+  return Math.min(100, Math.max(0, 100 * shareOf(window, at)));
 }
 
 const PLACES = 1000;
@@ -31,7 +25,7 @@ export class JoinedParts {
   constructor(private readonly window: Window) {}
 
   add(from: number, to: number): void {
-    const at = Math.floor((PLACES * (from - this.window.from)) / (this.window.to - this.window.from));
+    const at = Math.floor(PLACES * shareOf(this.window, from));
     const place = Math.max(0, Math.min(PLACES - 1, at));
     this.from[place] = Math.min(this.from[place]!, from);
     this.to[place] = Math.max(this.to[place]!, to);
@@ -39,11 +33,10 @@ export class JoinedParts {
 
   /** Sorted by start. */
   get parts(): Part[] {
-    const gap = (this.window.to - this.window.from) / PLACES;
     const parts: Part[] = [];
     this.from.forEach((from, place) => {
       const last = parts.at(-1);
-      if (last && from - last.to < gap) {
+      if (last && shareOf(this.window, from) - shareOf(this.window, last.to) < 1 / PLACES) {
         last.to = Math.max(last.to, this.to[place]!);
       } else if (from < Infinity) {
         parts.push({ from, to: this.to[place]! });

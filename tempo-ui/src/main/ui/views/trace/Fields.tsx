@@ -3,7 +3,7 @@ import { literalOf, textOf, visible, type Attribute } from '../../api/values';
 import { LongText } from '../../parts/LongText';
 import { Copy, CopyIcon } from '../../parts/Parts';
 import { asksForRoots, filterOf, isWords, narrowed, splitExclusion, type Condition } from '../../query/conditions';
-import { wholeTraces } from '../../query/spanFilters';
+import { wholeTraces } from '../../query/combine';
 import { stagesOf, written } from '../../query/stages';
 import { addressOf, linkTo, useView, type View } from '../../state/url';
 import { prettyPrint } from '../../trace/prettyPrint';

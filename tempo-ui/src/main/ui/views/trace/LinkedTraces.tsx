@@ -2,12 +2,12 @@ import { LINK_HOURS, linkedSpans, linkingTo, MOST_LINKS, targetsOf, type LinkedS
 import { requestOf } from '../../api/search';
 import { visible } from '../../api/values';
 import { Failure } from '../../parts/Failure';
-import { count, shortened } from '../../parts/format';
+import { count, duration, shortened } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo } from '../../state/url';
-import { endOf, idOf, PRODUCER, type Trace } from '../../trace/model';
+import { CONSUMER, endOf, idOf, PRODUCER, type Trace } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 import type { Details } from '../../trace/otlp';
 import { Fields } from './Fields';
@@ -68,7 +68,7 @@ export function LinksToSpan({ open, place }: { open: OpenTrace; place: number })
     <section>
       <h3>{`Linked from ${spans.length >= MOST_LINKS ? 'at least ' : ''}${count(spans.length, 'span')}`}</h3>
       {spans.map((span) => (
-        <Linked span={span} />
+        <Linked span={span} waited={waitOf(open.trace, place, span, true)} />
       ))}
       <p class="hint">
         {`Within ${LINK_HOURS} hours. `}
@@ -89,7 +89,7 @@ export function LinksOfSpan({ open, place, links }: { open: OpenTrace; place: nu
         return (
           <>
             {target ? (
-              <Linked span={target} />
+              <Linked span={target} waited={waitOf(open.trace, place, target, false)} />
             ) : (
               <p class="link">
                 <a href={linkTo({ p: 'trace', id: traceId, span: spanId })}>{`Trace ${traceId.slice(0, 12)}…`}</a>
@@ -103,7 +103,17 @@ export function LinksOfSpan({ open, place, links }: { open: OpenTrace; place: nu
   );
 }
 
-function Linked({ span: { trace, spanId, service, name } }: { span: LinkedSpan }) {
+/** The nanoseconds from the end of a message's sender to the start of its consumer; 0 for other links. */
+function waitOf(trace: Trace, place: number, other: LinkedSpan, isSender: boolean): number {
+  if (!other.isMessaging && trace.kind[place] !== (isSender ? PRODUCER : CONSUMER)) {
+    return 0;
+  }
+  return isSender
+    ? Number(other.start - trace.start) - endOf(trace, place)
+    : trace.from[place]! - Number(other.end - trace.start);
+}
+
+function Linked({ span: { trace, spanId, service, name }, waited }: { span: LinkedSpan; waited: number }) {
   const request = requestOf(trace).name;
   return (
     <p class="link">
@@ -111,6 +121,7 @@ function Linked({ span: { trace, spanId, service, name } }: { span: LinkedSpan }
         <Service name={service || 'unnamed'} /> {visible(name)}
       </a>{' '}
       {request !== name && <span class="hint">{`in ${visible(request)} `}</span>}
+      {waited > 0 && <span class="hint">{`waited ${duration(waited)} `}</span>}
       <span class={trace.outcome === 'failed' ? 'badge' : 'badge handled'}>{trace.outcome ?? 'no errors'}</span>{' '}
       {visible(shortened(trace.cause?.message ?? '', 120))}
     </p>

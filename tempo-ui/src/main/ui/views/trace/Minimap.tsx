@@ -5,7 +5,8 @@ import { hue } from '../../parts/colour';
 import { duration } from '../../parts/format';
 import { change } from '../../state/url';
 import { ABSENT, ERROR, serviceOf, type Trace } from '../../trace/model';
-import { ROW, type Window } from './SpanTree';
+import type { Window } from '../../trace/timeAxis';
+import { ROW } from './SpanTree';
 
 /** Above this number of spans, failed ones are drawn larger. */
 const FEW = 100;

@@ -6,12 +6,7 @@ import { hue } from '../../parts/colour';
 import { duration, ticks } from '../../parts/format';
 import { ABSENT, after, idOf, labelOf, nameOf, namesInRun, serviceOf, type Trace } from '../../trace/model';
 import { isFolded, type Folding, type Rows } from '../../trace/rows';
-
-/** Nanoseconds from the start of the trace. */
-export interface Window {
-  from: number;
-  to: number;
-}
+import { shareOf, type Window } from '../../trace/timeAxis';
 
 /** A row: a span, or a run of equal ones. */
 export interface SpanRow {
@@ -136,9 +131,17 @@ export function SpanTree(props: Props) {
     }
   };
 
-  const length = window.to - window.from;
-  const percent = (at: number) => `${(100 * (at - window.from)) / length}%`;
-  const marks = ticks(window.from, window.to, Math.min(5, width / 170)).filter((at) => at < window.to - length * 0.04);
+  const percent = (at: number) => `${100 * shareOf(window, at)}%`;
+  // After a fold, round times would need too many digits.
+  const linear = window.idle?.[0]?.from ?? window.to;
+  const reach = shareOf(window, linear);
+  const marks = ticks(window.from, linear, reach * Math.min(5, width / 170)).filter(
+    (at) => shareOf(window, at) < reach - (window.idle ? 0.08 : 0.04),
+  );
+  const folds = (window.idle ?? []).map(({ from, to }) => ({
+    text: duration(to - from),
+    style: { left: percent(from), right: `${100 - 100 * shareOf(window, to)}%` },
+  }));
   // The times have about half of the whole width.
   const label = Math.min(45, (100 * LABEL) / (width / 2));
   const begin = Math.max(0, Math.floor((top * scale) / ROW) - BEYOND);
@@ -185,12 +188,18 @@ export function SpanTree(props: Props) {
           {marks.map((at) => (
             <i style={{ left: percent(at) }}>{duration(at)}</i>
           ))}
+          {folds.map(({ text, style }) => (
+            <b class="idle" style={style} title={`No span runs for ${text}`}>{`${text} idle`}</b>
+          ))}
         </span>
       </div>
       <div class="rows" role="presentation" style={{ height: `${tall}px` }}>
         <div class="lines" role="presentation">
           {marks.map((at) => (
             <i style={{ left: percent(at) }} />
+          ))}
+          {folds.map(({ style }) => (
+            <b class="idle" style={style} />
           ))}
         </div>
         <div class="in-view" role="rowgroup" style={{ top: `${begin * ROW - top * scale + top}px` }}>

@@ -13,9 +13,10 @@ import { change, currentView, linkTo, useView } from '../../state/url';
 import { receivedIn, useCompleted } from '../../trace/completing';
 import { openedFile } from '../../trace/file';
 import { frameworkSpansIn } from '../../trace/framework';
-import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
+import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
+import { windowOfWhole, type Window } from '../../trace/timeAxis';
 import { CauseBanner } from './CauseBanner';
 import { DetailsOfSpan } from './Details';
 import { Events } from './Events';
@@ -25,7 +26,6 @@ import { FrameworkSwitch } from './FrameworkSwitch';
 import { FailedConsumers } from './LinkedTraces';
 import { Minimap } from './Minimap';
 import { Repeats } from './Repeats';
-import type { Window } from './SpanTree';
 import { Statistics } from './Statistics';
 import { TraceHeading } from './TraceHeading';
 import { Waterfall } from './Waterfall';
@@ -106,7 +106,7 @@ function Loaded({ open, isRefined, added }: { open: OpenTrace; isRefined: boolea
     matches.forEach((place) => skipped?.fill(0, place, place + 1));
     return rowsOf(trace, folding, only ? matches : undefined, selected, skipped);
   }, [trace, folding, only, matches, selected, view.framework]);
-  const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
+  const window = useMemo(() => windowOf(view.zoom, trace), [trace, view.zoom]);
 
   const partial = useBannerForMessage(open.trace.partial);
   const diagnosed = useAnswer((signal) => open.diagnosis(signal), [open.analyst, open.mayHaveErrors]);
@@ -319,9 +319,7 @@ export function notesOn({ trace, moves }: OpenTrace, partial: string): string[] 
 }
 
 /** The visible time window, written as `FROM-TO` in nanoseconds. */
-function windowOf(zoom: string | undefined, whole: number): Window {
+function windowOf(zoom: string | undefined, trace: Trace): Window {
   const [from, to] = (zoom ?? '').split('-').map(Number);
-  return from !== undefined && to !== undefined && from >= 0 && to > from
-    ? { from, to }
-    : { from: 0, to: Math.max(1, whole) };
+  return from !== undefined && to !== undefined && from >= 0 && to > from ? { from, to } : windowOfWhole(trace);
 }

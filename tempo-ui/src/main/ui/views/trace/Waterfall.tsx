@@ -6,8 +6,9 @@ import { currentSettings } from '../../state/settings';
 import type { Annotation, Annotations } from '../../trace/annotations';
 import { after, endOf, positionIn, type Trace } from '../../trace/model';
 import type { Folding, Rows } from '../../trace/rows';
+import { shareOf, type Window } from '../../trace/timeAxis';
 import { Bar, Beside, JoinedParts, Took } from './Bars';
-import { SpanTree, type SpanRow, type Window } from './SpanTree';
+import { SpanTree, type SpanRow } from './SpanTree';
 
 interface Props {
   trace: Trace;
@@ -88,7 +89,7 @@ export function About({ annotation, events }: { annotation: Annotation | undefin
 }
 
 function EventMark({ window, name, at }: { window: Window; name: string; at: number }) {
-  const left = (100 * (at - window.from)) / (window.to - window.from);
+  const left = 100 * shareOf(window, at);
   return left < 0 || left > 100 ? null : (
     <i
       class="mark"

@@ -103,6 +103,12 @@ public final class WebUi {
                 .methods(HttpMethod.GET, HttpMethod.HEAD)
                 .build(Access.READ.apply((ctx, req) -> settings(ctx)));
         Session.register(server, home + "session");
+        // A proxy may replace the tenant that the page has asked for.
+        server.decoratorUnder(
+                apiPrefix + "/api/",
+                (next, ctx, request) ->
+                        next.serve(ctx, request)
+                                .mapHeaders(headers -> Requester.withTenant(ctx, headers)));
         route(server, home + "{file}", (ctx, req) -> file(ctx.pathParam("file"), req.headers()));
         route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/", ctx));
         route(server, "/", (ctx, req) -> redirect(home.substring(1), ctx));

@@ -91,6 +91,16 @@ class ConnectionTest {
     }
 
     @Test
+    void aFixedRangeRecoversIfOnlyTheApiWasUnavailable(Browser browser) {
+        long end = System.currentTimeMillis() / 1000 - 60;
+        gateway.respond(QUERIES, () -> HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE));
+        browser.open(gateway.address("/ui/?p=errors&start=%d&end=%d".formatted(end - 900, end)));
+        browser.see(".unreachable", "The server does not respond");
+        gateway.heal();
+        browser.see(".error-groups", "disk full");
+    }
+
+    @Test
     void aPollThatGetsNoResponseEnds(Browser browser) {
         browser.open(gateway.address("/ui/?p=status"));
         browser.see("h1", "Ready");

@@ -104,7 +104,10 @@ class DailyLoopTest {
     }
 
     private void clearKeepsWhatArrivesLater(Browser browser) throws Exception {
-        browser.click("nav a", "Search");
+        browser.follow("?start=1000&end=2000");
+        browser.see(".nothing", "No traces in this time");
+        browser.see(".delete-all button", "Delete all traces");
+        browser.follow("?");
         browser.click(".delete-all button", "Delete all traces");
         browser.see("dialog[open] h2", "Delete 20 traces?");
         send("/shelves/future", -2 * 86_400, 0);

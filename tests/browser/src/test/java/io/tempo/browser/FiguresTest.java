@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import io.tempo.browser.RandomOutage.Request;
 import io.tempo.browser.RandomTraffic.Known;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Seeds;
@@ -15,8 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.File;
+import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -34,7 +37,8 @@ import java.util.stream.Stream;
 /**
  * Visits the pages of {@link RandomTraffic} with and without a filter, and follows links that show
  * a count. Each count, the result of its link and the truth must be equal. {@code
- * -Dfigures.seeds=10 -Dtest.seed=random} tries other traffic, and follows all links.
+ * -Dfigures.seeds=10 -Dtest.seed=random} tries other traffic, and follows all links. The page of an
+ * incident, with its report and downloads, is checked against a {@link RandomOutage}.
  */
 @ExtendWith(ShopInBrowser.class)
 class FiguresTest {
@@ -45,6 +49,7 @@ class FiguresTest {
     private static final int LINKS_PER_SEARCH = SEEDS == null ? 8 : 1;
 
     private static final Pattern FIGURE = Pattern.compile("(about )?([\\d,]+)");
+    private static final Pattern TRACE_ID = Pattern.compile("\\bid=(\\p{XDigit}{32})");
     private static final String NUMBER = "((?:about )?[\\d,]+)";
 
     /** A text of the query field, the spans that it selects, and the traces that it leaves out. */
@@ -103,6 +108,104 @@ class FiguresTest {
         }
     }
 
+    static LongStream seedsOfIncidents() {
+        return seeds().limit(SEEDS == null ? 1 : SEEDS);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seedsOfIncidents")
+    void eachLinkAndDownloadOfAnIncidentHasItsTraces(long seed, Browser shared, @TempDir Path data)
+            throws Exception {
+        browser = shared;
+        random = new Random(seed);
+        RandomOutage outage = new RandomOutage(seed, Instant.now().getEpochSecond());
+        try (RunningTempo tempo = new RunningTempo(data)) {
+            tempo.send(outage.spans());
+            try (var _ = browser.visit(tempo.address("/ui/?p=incidents"))) {
+                browser.saveIn(data);
+                browser.click(".incident", "production");
+                checkIncident(outage, data);
+            }
+        }
+    }
+
+    private void checkIncident(RandomOutage outage, Path downloads) throws IOException {
+        List<String> failed = outage.inProduction(Request::hasFailed);
+        List<String> affected = outage.inProduction(one -> one.errors() > 0);
+        browser.see(".incident-page header", failed.size() + " requests failed");
+        browser.see(".impact .differences a", RandomOutage.CUSTOMERS.getFirst());
+        browser.see(".own-traces .found", "");
+        assertThat(traceIdsIn(browser.links(".found > li").toString()))
+                .isNotEmpty()
+                .isSubsetOf(affected);
+
+        browser.click("button", "Download report");
+        String id = part(browser.address(), "incident=([^&]+)");
+        String report =
+                Files.readString(browser.saved(downloads.resolve("incident-" + id + ".html")));
+        assertThat(traceIdsIn(report)).hasSizeGreaterThan(2).isSubsetOf(affected);
+        assertThat(report).contains(RandomOutage.CUSTOMERS);
+
+        List<Cell> links =
+                cells(".incident-page :has(> a)").stream()
+                        .flatMap(List::stream)
+                        .filter(cell -> cell.link.startsWith("?"))
+                        .distinct()
+                        .toList();
+        String customer = RandomOutage.CUSTOMERS.get(random.nextInt(RandomOutage.CUSTOMERS.size()));
+        assertThat(links)
+                .extracting(Cell::text)
+                .contains(customer, "Search all", "What else differs");
+        for (Cell link : links) {
+            if (link.link.contains("p=")) {
+                if (SEEDS != null || link.text.equals("What else differs")) {
+                    checkOpens(link, affected);
+                }
+            } else if (SEEDS != null || link.text.equals(customer)) {
+                Predicate<Request> isMeant =
+                        link.text.startsWith("org_") || link.text.startsWith("web ")
+                                ? one ->
+                                        link.text.equals(one.customer())
+                                                || link.text.endsWith(one.route())
+                                : _ -> true;
+                checkTraces(link, outage.inProduction(isMeant), failed, affected, downloads);
+            }
+        }
+    }
+
+    private void checkOpens(Cell link, List<String> affected) {
+        assertThat(traceIdsIn(link.link)).isSubsetOf(affected);
+        go(link.link, ".waterfall, .sides, .error-groups, .neighbours, .problem");
+        assertThat(browser.rows("main").toString()).as(link.link).doesNotContain("parse error");
+        assertThat(browser.count(".problem")).as(link.link).isZero();
+    }
+
+    /** A search and its CSV have all failed requests among some, and none without the error. */
+    private void checkTraces(
+            Cell link,
+            List<String> among,
+            List<String> failed,
+            List<String> affected,
+            Path downloads)
+            throws IOException {
+        go(link.link, ".found, .nothing, .problem");
+        List<String> listed = traceIdsIn(browser.links(".found > li").toString());
+        assertThat(listed)
+                .as(link.link)
+                .isSubsetOf(among)
+                .isSubsetOf(affected)
+                .containsAll(failed.stream().filter(among::contains).toList());
+        browser.click(".summary button", "CSV");
+        Path file = browser.saved(downloads.resolve("traces.csv"));
+        assertThat(Files.readAllLines(file).stream().skip(1).map(row -> part(row, "^'?(\\w+)")))
+                .containsExactlyElementsOf(listed);
+        Files.delete(file);
+    }
+
+    private static List<String> traceIdsIn(String links) {
+        return TRACE_ID.matcher(links).results().map(id -> id.group(1)).distinct().toList();
+    }
+
     private static boolean hasBlock(Path data) {
         File[] blocks = data.resolve("blocks/single-tenant").toFile().listFiles();
         return blocks != null
@@ -127,7 +230,7 @@ class FiguresTest {
     }
 
     private static List<String> tagsOf(Known span) {
-        return span.tags.isEmpty() ? List.of("without") : span.tags;
+        return !span.tags.isEmpty() ? span.tags : List.of(span.hasEmptyTags ? "[]" : "without");
     }
 
     private void checkRequests(Filter filter, Predicate<Known> roots) {
@@ -213,6 +316,9 @@ class FiguresTest {
                 assertThat(row.get(3).text).doesNotContain("%");
             } else {
                 checkCount(row.get(2), calls);
+                if (row.size() > 4 && followsLink()) {
+                    checkQuantile(row.get(4), 0.95, calls);
+                }
             }
             checkCount(row.get(3), calls.and(Known::hasFailed));
         }
@@ -228,8 +334,12 @@ class FiguresTest {
     private void checkGroups(Predicate<Known> spans, Function<Known, List<String>> names) {
         boolean areAll = cells(".chart:first-child").getFirst().getFirst().text.contains("Spans");
         Predicate<Known> counted = areAll ? spans : spans.and(Known::isRequest);
-        List<List<Cell>> totals = cells(".legend b:has(a)");
+        List<List<Cell>> totals = cells(".legend b:not(.total):has(a)");
+        List<List<Cell>> quantiles = cells(".legend .total:has(a)");
         checkRows(cells(".groups:not(.queries) tbody tr"), counted, names);
+        if (!quantiles.isEmpty() && followsLink()) {
+            checkQuantile(quantiles.getFirst().getFirst(), 0.5, counted);
+        }
         if (!totals.isEmpty()) {
             checkCount(totals.getFirst().getFirst(), counted);
             checkCount(totals.getLast().getFirst(), counted.and(Known::hasFailed));
@@ -250,27 +360,28 @@ class FiguresTest {
             checkCount(row.get(1), own);
             checkCount(row.get(2), own.and(Known::hasFailed));
         }
-        rows.stream()
-                .limit(1)
-                .filter(_ -> followsLink())
-                .forEach(row -> checkP99(row, among, names));
+        if (!rows.isEmpty() && followsLink()) {
+            List<Cell> row = rows.getFirst();
+            checkQuantile(
+                    row.get(5),
+                    0.99,
+                    among.and(one -> names.apply(one).contains(row.getFirst().text)));
+        }
     }
 
-    /** The link finds the slowest hundredth, and none that is clearly faster than these. */
-    private void checkP99(
-            List<Cell> row, Predicate<Known> among, Function<Known, List<String>> names) {
-        Predicate<Known> own = among.and(one -> names.apply(one).contains(row.getFirst().text));
+    /** The link finds the spans from a quantile on, and none that is clearly faster than these. */
+    private void checkQuantile(Cell cell, double quantile, Predicate<Known> own) {
         long[] nanos =
                 traffic.where(own).stream()
                         .flatMapToLong(one -> LongStream.generate(one::nanos).limit(one.weight))
                         .sorted()
                         .toArray();
-        long p99 = nanos[(int) Math.ceil(0.99 * nanos.length) - 1];
-        assertThat(numberIn(part(summaryOf(row.get(5).link), NUMBER + " spans? match")))
-                .as(row.get(5).link)
+        long least = nanos[(int) Math.ceil(quantile * nanos.length) - 1];
+        assertThat(numberIn(part(summaryOf(cell.link), NUMBER + " spans? match")))
+                .as(cell.link)
                 .isBetween(
-                        weightOf(own.and(one -> one.nanos() >= p99)),
-                        weightOf(own.and(one -> one.nanos() >= p99 * 95 / 100)));
+                        weightOf(own.and(one -> one.nanos() >= least)),
+                        weightOf(own.and(one -> one.nanos() >= least * 95 / 100)));
     }
 
     private void checkCount(Cell cell, Predicate<Known> spans) {

@@ -51,7 +51,7 @@ class FilesTest {
                 beforeFirstPaint +=
                         tempo.get("/ui/" + named.group(1), "Accept-Encoding", "gzip").body().length;
             }
-            assertThat(beforeFirstPaint).isBetween(20_000, 71_000);
+            assertThat(beforeFirstPaint).isBetween(20_000, 73_000);
 
             for (String wrong : new String[] {"main.js", "index.html.gz", "x.js"}) {
                 assertThat(tempo.get("/ui/" + wrong).statusCode()).as(wrong).isEqualTo(404);

@@ -26,6 +26,7 @@ final class Gateway implements AutoCloseable {
     private final List<String> open = new CopyOnWriteArrayList<>();
     private volatile Predicate<String> isHeld = _ -> false;
     private volatile CompletableFuture<Void> released = new CompletableFuture<>();
+    private volatile String tenant;
     private Server server;
     private int port;
 
@@ -47,7 +48,16 @@ final class Gateway implements AutoCloseable {
         port = server.activeLocalPort();
     }
 
-    private HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
+    /** Replaces the tenant of all requests. */
+    void setTenant(String name) {
+        tenant = name;
+    }
+
+    private HttpResponse serve(ServiceRequestContext ctx, HttpRequest sent) {
+        HttpRequest request =
+                tenant == null
+                        ? sent
+                        : sent.withHeaders(sent.headers().toBuilder().set("x-scope-orgid", tenant));
         String line = request.method() + " " + request.path();
         received.add(line);
         open.add(line);

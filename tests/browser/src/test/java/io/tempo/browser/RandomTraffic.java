@@ -39,6 +39,7 @@ final class RandomTraffic {
         final Map<String, String> attributes = new HashMap<>();
         String service;
         List<String> tags = List.of();
+        boolean hasEmptyTags;
         int weight;
         int wave;
 
@@ -168,8 +169,10 @@ final class RandomTraffic {
         known.service = service;
         known.span.setSpanId(id(8)).setKind(kind).setName(name);
         known.span.setTraceState(known.weight == 4 ? "ot=th:c" : "");
-        known.tags = TAGS.get(random.nextInt(TAGS.size()));
-        if (!known.tags.isEmpty()) {
+        int tags = random.nextInt(TAGS.size());
+        known.tags = TAGS.get(tags);
+        known.hasEmptyTags = tags == 1;
+        if (tags > 0) {
             ArrayValue.Builder array =
                     known.span
                             .addAttributesBuilder()

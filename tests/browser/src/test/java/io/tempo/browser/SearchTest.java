@@ -92,7 +92,8 @@ class SearchTest {
                 .endsWith(",span.payment.provider");
         assertThat(lines.subList(1, lines.size()))
                 .allMatch(line ->
-                        line.matches("\\w+,[-\\d]+ [:.\\d]+,.*,Charge card,[.\\d]+,\\w+-bank"));
+                        line.matches(
+                                "\\w+,[-\\d]+ [:.\\d]+,.*,Charge card,\\w+,[.\\d]+,\\w+-bank"));
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.opentelemetry.proto.trace.v1.Status;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,6 +133,11 @@ final class Shop {
         Made root = new Made(service, null, name, start, start, millis);
         root.span.setKind(SpanKind.SPAN_KIND_SERVER);
         return root;
+    }
+
+    /** The id of the last root's trace, in hex. */
+    String traceId() {
+        return HexFormat.of().formatHex(traceId.toByteArray());
     }
 
     /** A span and its children. */

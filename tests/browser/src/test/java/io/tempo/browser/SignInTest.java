@@ -208,6 +208,27 @@ class SignInTest {
     }
 
     @Test
+    void thePageNamesTheTenantThatAProxyHasSet(Browser browser) throws Exception {
+        try (RunningTempo tempo = new RunningTempo(folder, "multitenancy_enabled: true");
+                Gateway proxy = new Gateway(tempo)) {
+            tempo.send(oldCheckout(), "X-Scope-OrgID", "shop");
+            proxy.setTenant("shop");
+            try (var _ = browser.visit(proxy.address("/ui/?tenant=marketing"))) {
+                browser.see(".other-tenant", "shows the tenant shop. Its link asks for marketing");
+                browser.see(".top .tenant", "shop");
+                browser.see(".found", "web");
+
+                browser.open(proxy.address("/ui/"));
+                browser.see(".found", "web");
+                assertThat(browser.count(".other-tenant")).isZero();
+                proxy.setTenant("bank");
+                browser.click("nav a", "Errors");
+                browser.see(".top .tenant", "bank");
+            }
+        }
+    }
+
+    @Test
     void aProxyThatAsksForASignInGetsALinkToItsLogin(Browser browser, RunningTempo tempo) {
         // The page would poll for more spans of newer traces.
         long end = System.currentTimeMillis() / 1000 - 60;

@@ -68,6 +68,24 @@ class TypedAndPastedTest extends WithEmptyServer {
     }
 
     @Test
+    void aCopiedLinkHasTheRowsOfShowMore(Browser browser) throws Exception {
+        for (int i = 0; i < 60; i++) {
+            shop.cart(now - (60 + i) * SECOND);
+        }
+        send();
+        browser.open(tempo.address("/ui/"));
+        browser.click(".more button", "Show more");
+        browser.see(".found > li:nth-child(60)", "");
+
+        browser.run("navigator.clipboard.writeText = async (link) => (window.copied = link)");
+        browser.click(".summary button", "Copy link");
+        browser.run("location.href = copied");
+
+        browser.see(".range", "–");
+        browser.see(".found > li:nth-child(60)", "");
+    }
+
+    @Test
     void aPastedIdSurvivesEnterAndLeadsBackToTheResults(Browser browser) throws Exception {
         shop.cart(now - 60 * SECOND);
         String id = send();

@@ -2,6 +2,8 @@ package io.tempo.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.Seeds;
+
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -34,7 +36,13 @@ class UnitsTest {
     }
 
     private static DynamicContainer module(Browser browser, Path script) throws IOException {
-        List<List<String>> tested = browser.test(Files.readString(script));
+        List<List<String>> tested =
+                browser.test(
+                        "seed = %d; tries = %d;%s"
+                                .formatted(
+                                        1 + Math.floorMod(Seeds.ofRun(), 1 << 30),
+                                        Integer.getInteger("units.tries", 6),
+                                        Files.readString(script)));
         assertThat(tested).as("tests in %s", script).isNotEmpty();
         return DynamicContainer.dynamicContainer(
                 script.getFileName().toString().replace(".test.js", ""),

@@ -1,6 +1,7 @@
 package io.tempo.core.server;
 
 import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
@@ -60,6 +61,14 @@ public final class Requester {
     public static List<TenantId> admittedTenants(ServiceRequestContext ctx) {
         Requester requester = ctx.attr(KEY);
         return requester == null ? List.of() : requester.tenantsIfValid();
+    }
+
+    /** Adds the {@link #tenantNames} of a request to its response, as {@code X-Tempo-Tenant}. */
+    public static ResponseHeaders withTenant(ServiceRequestContext ctx, ResponseHeaders headers) {
+        return Optional.ofNullable(ctx.attr(KEY))
+                .flatMap(Requester::tenantNames)
+                .map(names -> headers.toBuilder().set("x-tempo-tenant", names).build())
+                .orElse(headers);
     }
 
     private List<TenantId> tenantsIfValid() {
