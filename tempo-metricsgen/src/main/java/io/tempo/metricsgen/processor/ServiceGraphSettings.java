@@ -1,6 +1,7 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.model.Conventions;
 import io.tempo.metricsgen.registry.HistogramSettings;
 
 import java.util.ArrayList;
@@ -22,20 +23,21 @@ public record ServiceGraphSettings(
         MetricsGeneratorConfig.ServiceGraphs config) {
 
     static final String SERVICE_NAME = "service.name";
-    static final String PEER_SERVICE = "peer.service";
+    
 
-    /** The newer name of {@link #PEER_SERVICE}, and the name of Zipkin's remote endpoint. */
-    static final String SERVICE_PEER_NAME = "service.peer.name";
+    /** The names of the peer's service, the oldest first as in Tempo. Zipkin's has the second. */
+    static final List<String> PEER_SERVICE = Conventions.PEER_SERVICE.reversed();
 
     static final String SERVER_ADDRESS = "server.address";
     static final String NETWORK_ADDRESS = "network.peer.address";
     static final String NETWORK_PORT = "network.peer.port";
 
-    /** The configured peer attributes, where {@code peer.service} stands for both its names. */
+    /** The configured peer attributes, where {@code peer.service} stands for all its names. */
     List<String> peerAttributes() {
         List<String> names = new ArrayList<>(config.peerAttributes());
-        if (names.contains(PEER_SERVICE) && !names.contains(SERVICE_PEER_NAME)) {
-            names.add(names.indexOf(PEER_SERVICE) + 1, SERVICE_PEER_NAME);
+        int oldest = names.indexOf(PEER_SERVICE.getFirst());
+        if (oldest >= 0) {
+            names.addAll(oldest + 1, PEER_SERVICE.stream().filter(one -> !names.contains(one)).toList());
         }
         return names;
     }
@@ -45,12 +47,10 @@ public record ServiceGraphSettings(
         List<String> names =
                 new ArrayList<>(
                         List.of(
-                                SERVICE_NAME,
-                                PEER_SERVICE,
-                                SERVICE_PEER_NAME,
-                                SERVER_ADDRESS,
+                                SERVICE_NAME, SERVER_ADDRESS,
                                 NETWORK_ADDRESS,
                                 NETWORK_PORT));
+        names.addAll(PEER_SERVICE);
         names.addAll(config.dimensions());
         names.addAll(config.peerAttributes());
         names.addAll(config.databaseNameAttributes());

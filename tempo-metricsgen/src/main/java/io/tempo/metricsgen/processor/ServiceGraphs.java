@@ -47,8 +47,7 @@ final class ServiceGraphs {
     private final Edge edge = new Edge();
 
     private final int serviceName;
-    private final int peerService;
-    private final int servicePeerName;
+    private final int[] peerService;
     private final int serverAddress;
     private final int networkAddress;
     private final int networkPort;
@@ -89,8 +88,7 @@ final class ServiceGraphs {
         store = new EdgeStore(registry, config.maxItems(), config.dimensions().size());
         waitMillis = config.waitForOtherHalf().toMillis();
         serviceName = keys.number(ServiceGraphSettings.SERVICE_NAME);
-        peerService = keys.number(ServiceGraphSettings.PEER_SERVICE);
-        servicePeerName = keys.number(ServiceGraphSettings.SERVICE_PEER_NAME);
+        peerService = numbers(ServiceGraphSettings.PEER_SERVICE, keys);
         serverAddress = keys.number(ServiceGraphSettings.SERVER_ADDRESS);
         networkAddress = keys.number(ServiceGraphSettings.NETWORK_ADDRESS);
         networkPort = keys.number(ServiceGraphSettings.NETWORK_PORT);
@@ -217,9 +215,9 @@ final class ServiceGraphs {
     }
 
     private int databaseServer(SpanFields span, int name) {
-        int server = values.of(span.attributes, peerService);
-        if (server == 0) {
-            server = values.of(span.attributes, servicePeerName);
+        int server = 0;
+        for (int i = 0; i < peerService.length && server == 0; i++) {
+            server = values.of(span.attributes, peerService[i]);
         }
         if (server == 0) {
             server = values.of(span.attributes, serverAddress);

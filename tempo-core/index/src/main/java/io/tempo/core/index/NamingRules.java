@@ -16,7 +16,10 @@ import java.util.List;
 final class NamingRules {
 
     /** Each file that follows the current rules has this part, with one empty page. */
-    private static final String MARKER = "naming-rules.3";
+    private static final String MARKER = "naming-rules.4";
+
+    /** Release 0.13 would rebuild a file without its marker again and again. */
+    private static final String PREVIOUS_MARKER = "naming-rules.3";
 
     /** Name prefixes of the parts with facts, rollups and flat tables. */
     private static final List<String> COMPUTED =
@@ -33,6 +36,7 @@ final class NamingRules {
 
     /** Marks a file as one that follows the current rules. */
     static void mark(IndexWriter writer) throws IOException {
+        writer.pageBeyondLimit(PREVIOUS_MARKER, new byte[0]);
         writer.pageBeyondLimit(MARKER, new byte[0]);
     }
 

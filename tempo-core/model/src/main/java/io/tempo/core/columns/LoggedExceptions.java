@@ -1,8 +1,11 @@
 package io.tempo.core.columns;
 
+import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -27,8 +30,8 @@ public final class LoggedExceptions {
     public static final int STATUS = 1;
 
     /**
-     * The attribute of the event that has the record's severity, as OTLP numbers it. It is absent
-     * for {@link #ERROR_SEVERITY}.
+     * The attribute of the event that has the record's severity, as OTLP numbers it. A stored
+     * record lacks it for {@link #ERROR_SEVERITY}.
      */
     public static final String SEVERITY = "log.severity_number";
 
@@ -44,6 +47,15 @@ public final class LoggedExceptions {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
         // Few spans have this status, so the names of many tables are never read.
         return span -> statuses[span] == STATUS && hasName(table, span);
+    }
+
+    /**
+     * Whether an event of a real span was a log record. The trace API returns records as such
+     * events, which must not change the trace's outcome if it is sent again.
+     */
+    public static boolean isEvent(TraceTable table, int event) {
+        AttributeColumn severities = table.attribute(AttributeScope.EVENT, SEVERITY);
+        return severities != null && severities.types()[event] != ValueType.NIL;
     }
 
     /** Whether a span of some columns is one of these. */

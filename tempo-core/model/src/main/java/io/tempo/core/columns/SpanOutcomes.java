@@ -1,5 +1,6 @@
 package io.tempo.core.columns;
 
+import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -24,7 +26,8 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>an HTTP status, an RPC status or a result that is no success;
- *   <li>the status error;
+ *   <li>the status error, unless it only reports an ordinary answer: "not modified" is a success,
+ *       "no value" a refusal, and a client that hangs up a cancellation;
  *   <li>the status ok, or a successful response;
  *   <li>{@code error.type}, a client's HTTP status 0, or an event that reports an error.
  * </ol>
@@ -38,17 +41,16 @@ public final class SpanOutcomes {
     /** The stored columns that outcomes are computed from. */
     public static final List<TableColumn> INPUTS =
             Stream.<TableColumn>concat(
-                            Stream.of(NumberField.SPAN_STATUS, StringField.EVENT_NAME),
+                            Stream.of(NumberField.SPAN_STATUS, StringField.SPAN_STATUS_MESSAGE, StringField.EVENT_NAME),
                             Stream.of(
                                             Conventions.HTTP_STATUS,
                                             Conventions.RPC_STATUS,
                                             Conventions.RPC_SYSTEM,
-                                            Conventions.RESULT,
-                                            List.of(
+                                            Conventions.RESULT, Conventions.JSON_RPC_CODE, List.of(
                                                     Conventions.MICROMETER_STATUS,
                                                     Conventions.MICROMETER_OUTCOME,
                                                     Conventions.ERROR_TYPE))
-                                    .flatMap(List::stream)
+                                    .flatMap(List::stream).distinct()
                                     .map(key ->
                                             new TableColumn.Attribute(
                                                     AttributeScope.SPAN, key, true)))
@@ -60,6 +62,7 @@ public final class SpanOutcomes {
     private static final int OK = BY_ID.indexOf(SpanOutcome.OK);
     private static final int FAILED = BY_ID.indexOf(SpanOutcome.FAILED);
     private static final int REFUSED = BY_ID.indexOf(SpanOutcome.REFUSED);
+    private static final int CANCELLED = BY_ID.indexOf(SpanOutcome.CANCELLED);
     private static final int UNDECIDED = -1;
 
     /** OTLP's status codes. */
@@ -67,16 +70,20 @@ public final class SpanOutcomes {
 
     private static final int STATUS_ERROR = 2;
 
+    private static final int KIND_SERVER = 2;
     private static final int KIND_CLIENT = 3;
 
     /** The HTTP status that browsers record for a call without a response. */
     private static final String NO_RESPONSE = "0";
+
+    private static final String NOT_MODIFIED = "304";
 
     private final TraceTable table;
     private final Function<String, AttributeEntries> attributes;
     private final int[] ids;
     private final BitSet ofMicrometer = new BitSet();
     private boolean hasStatusZero;
+    private boolean hasNotModified;
 
     private SpanOutcomes(TraceTable table, Function<String, AttributeEntries> attributes) {
         this.attributes = attributes;
@@ -94,6 +101,7 @@ public final class SpanOutcomes {
             TraceTable table, Function<String, AttributeEntries> attributes) {
         SpanOutcomes outcomes = new SpanOutcomes(table, attributes);
         outcomes.readResponses();
+        outcomes.readOrdinaryAnswers();
         outcomes.readStatuses();
         outcomes.readOtherSigns();
         Arrays.setAll(outcomes.ids, span -> Math.max(OK, outcomes.ids[span]));
@@ -122,37 +130,89 @@ public final class SpanOutcomes {
         }
         IntPredicate ofGrpc = open.and(withOtherRpcSystem().negate());
         Conventions.RPC_STATUS.forEach(key -> read(key, ofGrpc, Conventions::ofRpcStatus));
+        Conventions.JSON_RPC_CODE.forEach(key -> read(key, open, Conventions::ofJsonRpcCode));
         Conventions.RESULT.forEach(
                 key -> read(key, open, text -> failedIf(Conventions.isFailedResult(text))));
     }
 
     private Optional<SpanOutcome> ofHttpStatus(String text) {
         hasStatusZero |= text.equals(NO_RESPONSE);
+        hasNotModified |= text.equals(NOT_MODIFIED);
         return Conventions.ofHttpStatus(text);
     }
 
     private IntPredicate withOtherRpcSystem() {
         BitSet spans = new BitSet();
-        for (String key : Conventions.RPC_SYSTEM) {
-            AttributeEntries systems = entries(key);
-            Meanings isOther =
-                    new Meanings(
-                            systems.strings(),
-                            name -> failedIf(!Conventions.hasGrpcStatuses(name)));
-            for (int row = 0; row < systems.count(); row++) {
-                if (systems.types()[row] == ValueType.STRING
-                        && isOther.of(ValueType.STRING, systems.values()[row]) != UNDECIDED) {
-                    spans.set(systems.owners()[row]);
+        Conventions.RPC_SYSTEM.forEach(key -> mark(key, name -> !Conventions.hasGrpcStatuses(name), spans));
+        return spans::get;
+    }
+
+    /** Adds the spans whose attribute passes a test to a set. */
+    private void mark(String key, Predicate<String> test, BitSet spans) {
+        AttributeEntries entries = entries(key);
+        Meanings passes = new Meanings(entries.strings(), text -> failedIf(test.test(text)));
+        for (int row = 0; row < entries.count(); row++) {
+            if (passes.of(entries.types()[row], entries.values()[row]) != UNDECIDED) {
+                spans.set(entries.owners()[row]);
+            }
+        }
+    }
+
+    /** Libraries give the status error to each exception that they see, also to harmless ones. */
+    private void readOrdinaryAnswers() {
+        long[] statuses = table.numbers(NumberField.SPAN_STATUS);
+        read(Conventions.ERROR_TYPE, span -> ids[span] <= OK, SpanOutcomes::ofErrorType);
+        for (int span = 0; span < ids.length; span++) {
+            if (statuses[span] == STATUS_ERROR && ids[span] <= OK) {
+                long kind = table.numbers(NumberField.SPAN_KIND)[span];
+                if (kind == KIND_CLIENT && ids[span] == UNDECIDED && hasNoValue(span)) {
+                    ids[span] = REFUSED;
+                } else if (kind == KIND_SERVER && allExceptions(span, "exception.type", Conventions::isClientAbort)) {
+                    ids[span] = CANCELLED;
                 }
             }
         }
-        return spans::get;
+    }
+
+    private static Optional<SpanOutcome> ofErrorType(String type) {
+        return Conventions.isClientAbort(type) ? Optional.of(SpanOutcome.CANCELLED) : Optional.empty();
+    }
+
+    private boolean hasNoValue(int span) {
+        StringColumn messages = table.strings(StringField.SPAN_STATUS_MESSAGE);
+        String message = messages.strings().text(messages.ids()[span]);
+        return message.isEmpty() ? allExceptions(span, "exception.message", Conventions::isNoValue) : Conventions.isNoValue(message);
+    }
+
+    /** Whether some events of a span have an attribute, and all its values pass a test. */
+    private boolean allExceptions(int span, String key, Predicate<String> test) {
+        int[] firstEvent = table.spanEventStart();
+        boolean hasAny = false;
+        for (int event = firstEvent[span]; event < firstEvent[span + 1]; event++) {
+            AttributeColumn texts = table.attribute(AttributeScope.EVENT, key);
+            if (texts != null && texts.types()[event] == ValueType.STRING && !LoggedExceptions.isEvent(table, event)) {
+                if (!test.test(texts.strings().text((int) texts.values()[event]))) {
+                    return false;
+                }
+                hasAny = true;
+            }
+        }
+        return hasAny;
+    }
+
+    private BitSet notModified() {
+        BitSet spans = new BitSet();
+        for (int i = 0; hasNotModified && i < Conventions.HTTP_STATUS.size(); i++) {
+            mark(Conventions.HTTP_STATUS.get(i), NOT_MODIFIED::equals, spans);
+        }
+        return spans;
     }
 
     private void readStatuses() {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
+        BitSet notModified = notModified();
         for (int span = 0; span < ids.length; span++) {
-            if (statuses[span] == STATUS_ERROR && ids[span] <= OK) {
+            if (statuses[span] == STATUS_ERROR && ids[span] <= OK && !notModified.get(span)) {
                 ids[span] = FAILED;
             } else if (statuses[span] == STATUS_OK
                     && (ids[span] == UNDECIDED
@@ -182,7 +242,10 @@ public final class SpanOutcomes {
             for (int event = firstEvent[span];
                     event < firstEvent[span + 1] && ids[span] == UNDECIDED;
                     event++) {
-                ids[span] = meanings.of(ValueType.STRING, names.ids()[event]);
+                int meaning = meanings.of(ValueType.STRING, names.ids()[event]);
+                if (meaning != UNDECIDED && !LoggedExceptions.isEvent(table, event)) {
+                    ids[span] = meaning;
+                }
             }
         }
     }
@@ -211,7 +274,7 @@ public final class SpanOutcomes {
                 value = entries.elements()[ValueType.arrayStart(value)];
                 type = ValueType.elementType(type);
             }
-            if ((type == ValueType.STRING || type == ValueType.INT) && spans.test(span)) {
+            if (spans.test(span)) {
                 ids[span] = Math.max(ids[span], meanings.of(type, value));
             }
         }
@@ -233,7 +296,13 @@ public final class SpanOutcomes {
             this.meaning = meaning;
         }
 
-        int of(byte type, long value) {
+        int of(byte sentType, long sent) {
+            boolean isWhole = ValueType.isWhole(sentType, sent);
+            if (!isWhole && sentType != ValueType.STRING) {
+                return UNDECIDED;
+            }
+            byte type = isWhole ? ValueType.INT : sentType;
+            long value = isWhole ? ValueType.whole(sentType, sent) : sent;
             int slot = (int) (value & (SLOTS - 1));
             if (types[slot] != type || values[slot] != value) {
                 String text =

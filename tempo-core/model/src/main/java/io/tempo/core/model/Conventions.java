@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * How current and earlier semantic conventions, Zipkin, OpenTracing, Envoy and Micrometer spell
  * what a span did and how it ended. Lists are keys of span attributes, the preferred one first.
  *
- * <p>Indexes store outcomes. A change that gives a span another outcome needs new versions of the
- * rollups and of the flat table's column; see docs/internals/index-format.md.
+ * <p>Indexes store outcomes. A change that gives a span another outcome or name needs a new version
+ * of the naming rules; see docs/internals/index-format.md.
  */
 public final class Conventions {
 
@@ -46,7 +46,7 @@ public final class Conventions {
     /** Current conventions have the service only before the slash in the method. */
     public static final List<String> RPC_SERVICE = List.of("rpc.service", "rpc.method");
 
-    public static final List<String> MESSAGING_SYSTEM = List.of("messaging.system");
+    public static final List<String> MESSAGING_SYSTEM = List.of("messaging.system.name", "messaging.system");
 
     /** What a span does with messages, such as {@code receive} or {@code process}. */
     public static final List<String> MESSAGING_OPERATION =
@@ -97,6 +97,9 @@ public final class Conventions {
                     "grpc.status_code",
                     "rpc.connect_rpc.error_code");
 
+    /** The attributes in which instrumentations of JSON-RPC and MCP report an error's code. */
+    public static final List<String> JSON_RPC_CODE = List.of("rpc.jsonrpc.error_code", "rpc.response.status_code", "error.type");
+
     /** A code or the class of an exception. Only failed operations have it. */
     public static final String ERROR_TYPE = "error.type";
 
@@ -109,12 +112,12 @@ public final class Conventions {
                     "cicd.pipeline.result",
                     "cicd.pipeline.task.run.result");
 
-    public static final List<String> ERROR_CODE = List.of("db.response.status_code", ERROR_TYPE);
+    public static final List<String> ERROR_CODE = List.of("db.response.status_code", "rpc.jsonrpc.error_code", ERROR_TYPE);
     public static final List<String> ERROR_MESSAGE =
             List.of("error.message", "error.msg", "exception.message", "grpc.message", "error");
     public static final List<String> HOST_NAME =
             List.of("server.address", "net.peer.name", "peer.hostname");
-    public static final List<String> PEER_SERVICE = List.of("service.peer.name", "peer.service");
+    public static final List<String> PEER_SERVICE = List.of("server.service.name", "service.peer.name", "peer.service");
     public static final List<String> HOST =
             Stream.concat(HOST_NAME.stream(), PEER_SERVICE.stream()).toList();
     public static final List<String> HOST_HEADER = List.of("http.host");
@@ -153,14 +156,15 @@ public final class Conventions {
     public static final String GRAPHQL_TYPE = "graphql.operation.type";
     public static final String GRAPHQL_NAME = "graphql.operation.name";
 
+    /** A span with one of these attributes is a call of JSON-RPC, on which MCP is built. */
+    public static final List<String> JSON_RPC = List.of("mcp.method.name", "rpc.jsonrpc.version", "jsonrpc.protocol.version");
+
+    /** The value of {@link #RPC_SYSTEM} for JSON-RPC. */
+    public static final String JSON_RPC_SYSTEM = "jsonrpc";
+
     /** Marks of the operations of GraphQL and JSON-RPC, which send their errors with HTTP 200. */
     public static final List<String> BODY_OPERATION =
-            List.of(
-                    GRAPHQL_TYPE,
-                    "graphql.operation",
-                    "mcp.method.name",
-                    "rpc.jsonrpc.version",
-                    "jsonrpc.protocol.version");
+            Stream.concat(Stream.of(GRAPHQL_TYPE, "graphql.operation"), JSON_RPC.stream()).toList();
 
     /** By number, as in grpc/doc/statuscodes.md. */
     private static final List<String> GRPC_CODES =
@@ -188,7 +192,39 @@ public final class Conventions {
     private static final Pattern FAILED_RESULT =
             Pattern.compile("(?i)(\\w+_)?error|failure|timeout");
 
+    /** Whole messages, since "no rows in result set" may also end the text of a real failure. */
+    private static final Pattern NO_VALUE =
+            Pattern.compile(
+                    "redis: nil|redigo: nil returned|(redis|valkey) nil message|memcache: cache miss"
+                            + "|(sql: )?no rows in result set|record not found"
+                            + "|mongo: no documents in result");
+
+    /** Jetty's EofException and Netty's AbortedException are missing: clients throw them too. */
+    private static final Pattern CLIENT_ABORT =
+            Pattern.compile(
+                    "(.*[.:])?(ClientAbortException|AsyncRequestNotUsableException"
+                            + "|ClientDisconnect(ed)?)");
+
     private Conventions() {}
+
+    /** Whether a client library reports with this error message that a key or row is absent. */
+    public static boolean isNoValue(String message) {
+        return NO_VALUE.matcher(message).matches();
+    }
+
+    /** Whether servers throw an exception of this type only if their client has hung up. */
+    public static boolean isClientAbort(String type) {
+        return CLIENT_ABORT.matcher(type).matches();
+    }
+
+    /** What a JSON-RPC code means if it is that of a caller's mistake; else empty. */
+    public static Optional<SpanOutcome> ofJsonRpcCode(String text) {
+        return switch (text) {
+            // A parse error, an invalid request, an unknown method, and invalid parameters.
+            case "-32700", "-32600", "-32601", "-32602" -> Optional.of(SpanOutcome.REFUSED);
+            default -> Optional.empty();
+        };
+    }
 
     /** What an HTTP status means; empty if the text is none. */
     public static Optional<SpanOutcome> ofHttpStatus(String text) {

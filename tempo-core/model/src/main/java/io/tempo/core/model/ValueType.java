@@ -64,4 +64,14 @@ public final class ValueType {
     public static int arrayCount(long value) {
         return (int) value;
     }
+
+    /** Whether a value is an integer, or a double without a fraction. Some tracers send every number as a double. */
+    public static boolean isWhole(byte type, long value) {
+        return type == INT || (type == DOUBLE && (double) whole(type, value) == Double.longBitsToDouble(value));
+    }
+
+    /** The number of a value that {@link #isWhole}. */
+    public static long whole(byte type, long value) {
+        return type == INT ? value : (long) Double.longBitsToDouble(value);
+    }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.otlp;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
@@ -60,7 +61,7 @@ public final class LogRecordEvents {
                 .sorted(Comparator.comparing(Span::getStartTimeUnixNano, Long::compareUnsigned))
                 .forEach(record ->
                         events.computeIfAbsent(Id.ofParent(record), _ -> new ArrayList<>())
-                                .addAll(record.getEventsList()));
+                                .addAll(Lists.transform(record.getEventsList(), LogRecordEvents::withSeverity)));
         Set<Id> owners =
                 spans(traces)
                         .filter(span -> !isRecord(span))
@@ -74,6 +75,16 @@ public final class LogRecordEvents {
                     List<Span.Event> logged = events.remove(Id.of(span));
                     return logged == null ? span : span.toBuilder().addAllEvents(logged).build();
                 });
+    }
+
+    /** The severity marks the event as a record; see {@link LoggedExceptions#isEvent}. */
+    private static Span.Event withSeverity(Span.Event event) {
+        if (event.getAttributesList().stream().anyMatch(one -> one.getKey().equals(LoggedExceptions.SEVERITY))) {
+            return event;
+        }
+        Span.Event.Builder marked = event.toBuilder();
+        marked.addAttributesBuilder().setKey(LoggedExceptions.SEVERITY).getValueBuilder().setIntValue(LoggedExceptions.ERROR_SEVERITY);
+        return marked.build();
     }
 
     /** Removes the records that fail a test, and leaves the others in their stored form. */

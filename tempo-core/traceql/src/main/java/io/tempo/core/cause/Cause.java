@@ -210,13 +210,22 @@ final class Cause {
                 && tree.end(responder) - tree.end(span)
                         <= tree.duration(responder) / DEADLINE_DIVISOR) {
             blame(top, Outcome.CANCELLED, true);
+        } else if (servesSameRequest(span, responder)) {
+            blame(top, verdictOf(top), false);
         } else if (texts.answersInBody(span)
                 || texts.answersInBody(tree.parent(span))
                 || STREAM.matcher(texts.name(span)).find()) {
-            blame(top, Outcome.FAILED, !texts.answersInBody(span));
+            blame(top, texts.answersInBody(span) ? verdictOf(top) : Outcome.FAILED, !texts.answersInBody(span));
         } else if (inBody || tree.is(span, SpanKind.INTERNAL)) {
             outcome = Outcome.UNDECIDED;
         }
+    }
+
+    /** Whether a span is a second server span of a request, as frameworks add below the first. */
+    private boolean servesSameRequest(int inner, int outer) {
+        return tree.is(inner, SpanKind.SERVER)
+                && tree.is(outer, SpanKind.SERVER)
+                && texts.service(inner).equals(texts.service(outer));
     }
 
     /**
@@ -278,7 +287,7 @@ final class Cause {
      */
     private void judge(Failure entry) {
         int span = entry.span();
-        boolean admitted = tree.hasFailed(span);
+        boolean admitted = tree.hasFailed(span) || servesSameRequest(entry.error().span(), span);
         boolean refused = entry.error().isRefusal();
         // A span cannot have handled an error if it ended before the call that failed. The span of
         // a click in a browser is an example.
@@ -289,17 +298,19 @@ final class Cause {
             outcome = Outcome.UNDECIDED;
             return;
         }
-        Outcome verdict =
-                switch (tree.outcome(entry.error().span())) {
-                    case REFUSED -> Outcome.REFUSED;
-                    case CANCELLED -> Outcome.CANCELLED;
-                    case FAILED, OK -> Outcome.FAILED;
-                };
-        blame(entry, verdict, mayHaveHandled);
-        if (admitted) {
+        blame(entry, verdictOf(entry), mayHaveHandled);
+        if (tree.hasFailed(span)) {
             boolean isTop = tree.parent(span) == NONE && !tree.is(span, SpanKind.CONSUMER);
             reach = isTop ? ErrorAnalysis.Reach.TOP : ErrorAnalysis.Reach.CONSUMER;
         }
+    }
+
+    private Outcome verdictOf(Failure failure) {
+        return switch (tree.outcome(failure.error().span())) {
+            case REFUSED -> Outcome.REFUSED;
+            case CANCELLED -> Outcome.CANCELLED;
+            case FAILED, OK -> Outcome.FAILED;
+        };
     }
 
     /**

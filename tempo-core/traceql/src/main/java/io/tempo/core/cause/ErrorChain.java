@@ -58,7 +58,7 @@ final class ErrorChain {
     /**
      * Finds an explanation for an error that has a code but no text, such as a call that got HTTP
      * 404. It is the message of the nearest failed ancestor in the same service, such as "no such
-     * user". The message of a programming error, such as a {@code NullPointerException}, describes
+     * user", or else its code, such as {@code context_length_exceeded}. The message of a programming error, such as a {@code NullPointerException}, describes
      * another problem, so it is skipped unless it repeats the code.
      */
     static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
@@ -67,9 +67,17 @@ final class ErrorChain {
                 .filter(error -> !error.isBug() || error.repeats(bare))
                 .filter(error -> !error.isLoggedApartFrom(bare.span()))
                 .filter(error -> error.hasException() || texts.httpStatus(error.span()) == 0)
-                .filter(error ->
-                        error.message().length() > (error.repeats(bare) ? SHORT_MESSAGE : 0))
-                .map(SpanError::message)
+                .map(error -> reasonIn(error, bare))
+                .filter(reason -> !reason.isEmpty())
                 .findFirst();
+    }
+
+    private static String reasonIn(SpanError error, SpanError bare) {
+        if (error.message().length() > (error.repeats(bare) ? SHORT_MESSAGE : 0)) {
+            return error.message();
+        }
+        return error.codeInWords().isEmpty() || !bare.codeInWords().isEmpty()
+                ? ""
+                : error.codeInWords() + ": " + bare.toProto(false).getMessage();
     }
 }

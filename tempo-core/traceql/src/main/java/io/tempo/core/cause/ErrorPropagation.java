@@ -279,6 +279,9 @@ final class ErrorPropagation {
     }
 
     private void keepFitting(List<Failure> suspects, SpanError own) {
+        if (own.explainsItself() && !tree.isOutgoing(own.span())) {
+            suspects.removeIf(child -> child.error().isNoValue() && !repeats(own, child));
+        }
         if (own.isRefusal()) {
             suspects.sort(Comparator.comparing(child -> !child.error().isRefusal()));
         } else if ((own.hasException() || hasOwnMessage(own)) && !tree.isOutgoing(own.span())) {
@@ -470,7 +473,8 @@ final class ErrorPropagation {
      * Returns the failures among sibling spans, except calls that were retried with success. The
      * most likely cause of the parent's failure comes first. From most to least likely, these are:
      * spans that report an error, spans that only have an error below them, refusals such as HTTP
-     * 4xx, and cancellations. Among equals, the one that ended last comes first. A parallel call
+     * 4xx, and cancellations. A span that only records a sibling's error again, as an error handler
+     * does, is left out. Among equals, the one that ended last comes first. A parallel call
      * that {@linkplain #broughtDown made the first fail} is moved ahead of it.
      */
     List<Failure> notRetried(int[] siblings) {
@@ -507,6 +511,10 @@ final class ErrorPropagation {
         if (failed.size() < 2) {
             return failed;
         }
+        if (failed.size() <= MAX_DEPTH) {
+            List<Failure> all = List.copyOf(failed);
+            failed.removeIf(one -> all.stream().anyMatch(other -> recordsAgain(one, other)));
+        }
         failed.sort(
                 Comparator.comparing((Failure one) -> one.error().isCancellation())
                         .thenComparing(one -> one.error().isRefusal())
@@ -522,6 +530,15 @@ final class ErrorPropagation {
             failed.addFirst(failed.remove(first));
         }
         return failed;
+    }
+
+    private boolean recordsAgain(Failure one, Failure earlier) {
+        return one.suspects().isEmpty()
+                && !tree.isOutgoing(one.span())
+                && !earlier.suspects().isEmpty()
+                && tree.beganAfter(one.span(), earlier.span())
+                && one.error().isOnlyAnEvent()
+                && repeats(one.error(), earlier);
     }
 
     private Call callOf(int span) {

@@ -42,7 +42,7 @@ final class RequestName {
     static int spanBelowRoot(SpanTree tree, SpanTexts texts) {
         int root = tree.roots()[0];
         int named = applicationSpan(tree, texts);
-        int operation = texts.graphQlOperation(named == SpanTree.NONE ? root : named);
+        int operation = texts.bodyOperation(named == SpanTree.NONE ? root : named);
         return operation != SpanTree.NONE ? operation : named == root ? SpanTree.NONE : named;
     }
 
@@ -92,7 +92,7 @@ final class RequestName {
                     }
                     handler = texts.isProxyProcess(span) ? handler : span;
                 }
-                if (texts.graphQlOperation(span) != SpanTree.NONE) {
+                if (texts.bodyOperation(span) != SpanTree.NONE) {
                     return span;
                 }
             } else if (asked != SpanTree.NONE && texts.isGraphQl(span)) {

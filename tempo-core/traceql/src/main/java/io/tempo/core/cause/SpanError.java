@@ -1,6 +1,7 @@
 package io.tempo.core.cause;
 
 import com.google.common.base.Ascii;
+import com.google.common.primitives.Ints;
 
 import io.tempo.core.cause.SpanTexts.Value;
 import io.tempo.core.columns.LoggedExceptions;
@@ -12,12 +13,16 @@ import io.tempo.core.names.OperationNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -53,6 +58,12 @@ final class SpanError {
                     "(^|\\.)(Type|Reference|Attribute|Key|Index|Name|NoMethod|ZeroDivision)Error$"
                         + "|(Null(Pointer|Reference)|ClassCast|IndexOutOf\\w+|Arithmetic)Exception$");
 
+    private static final Pattern ONLY_STATUS =
+            Pattern.compile("(?i)(http|status( code)?|error|[\\d\\W])*+(internal server error|bad gateway|service unavailable|not found)?");
+
+    /** Matches codes of at least two words. Single words such as "error" explain nothing. */
+    private static final Pattern WORDS = Pattern.compile("[a-zA-Z]++(?:[_. -][a-zA-Z]++)++|[A-Z][a-z]++(?:[A-Z][a-z]++)++");
+
     /** Matches what servers report as the route of a request that matches none of their routes. */
     private static final Pattern NO_ROUTE =
             Pattern.compile("(?i)\\P{L}*|.*(not.?found|unknown|unmatched|no.?route).*");
@@ -72,11 +83,14 @@ final class SpanError {
     /** Whether the type and the message are those of a log record. */
     private boolean isLogged;
 
-    /** The row of that record. */
-    private int record;
+    /** That record. */
+    private Logged record;
 
     /** The text that precedes the code in a message, such as "HTTP ". */
     private String protocol = "";
+
+    /** A log record: its event, and the row of the span or stored record that has the event. */
+    private record Logged(int row, int event) {}
 
     private SpanError(SpanTree tree, SpanTexts texts, int span) {
         this.tree = tree;
@@ -94,17 +108,16 @@ final class SpanError {
         int span = isLogged && tree.parent(row) != SpanTree.NONE ? tree.parent(row) : row;
         SpanError error = new SpanError(tree, texts, span);
         if (isLogged) {
-            error.readLogged(row);
+            error.readLogged(new Logged(row, texts.lastEvent(row)));
         } else {
-            error.readException(span);
+            error.readException();
         }
-        int logged =
-                error.hasText() || !tree.hasFailed(span) ? SpanTree.NONE : error.mostSevereLogged();
-        if (logged != SpanTree.NONE && error.severity(logged) >= LoggedExceptions.ERROR_SEVERITY) {
+        Logged logged = error.hasText() || !tree.hasFailed(span) ? null : error.mostSevereLogged().orElse(null);
+        if (logged != null && error.severity(logged) >= LoggedExceptions.ERROR_SEVERITY) {
             error.readLogged(logged);
         }
         error.readRest();
-        if (logged != SpanTree.NONE && !error.hasText()) {
+        if (logged != null && !error.hasText()) {
             // A warning explains a failure only if nothing else does.
             error = new SpanError(tree, texts, span);
             error.readLogged(logged);
@@ -119,7 +132,7 @@ final class SpanError {
      */
     static SpanError ofSpanAlone(SpanTree tree, SpanTexts texts, int span) {
         SpanError error = new SpanError(tree, texts, span);
-        error.readException(span);
+        error.readException();
         error.readRest();
         return error;
     }
@@ -138,42 +151,57 @@ final class SpanError {
         readMessage();
     }
 
-    /**
-     * The last of the span's log records with the highest severity; {@code NONE} without records.
-     */
-    private int mostSevereLogged() {
-        int found = SpanTree.NONE;
-        for (int row : tree.loggedIn(span)) {
-            found = found == SpanTree.NONE || severity(row) >= severity(found) ? row : found;
+    /** The last of the span's log records with the highest severity. */
+    private Optional<Logged> mostSevereLogged() {
+        List<Logged> all = new ArrayList<>();
+        tree.loggedIn(span).forEach(row -> all.add(new Logged(row, texts.lastEvent(row))));
+        // A trace that was saved and sent again has its records as events of their spans.
+        for (Deque<Integer> open = new ArrayDeque<>(List.of(span)); !open.isEmpty(); ) {
+            int row = open.pop();
+            IntStream.rangeClosed(texts.firstEvent(row), texts.lastEvent(row))
+                    .filter(texts::isLogged)
+                    .forEach(event -> all.add(new Logged(row, event)));
+            open.addAll(Ints.asList(SpanTree.filter(tree.children(row), tree::passesLogsOn)));
         }
-        return found;
+        return all.reversed().stream().max(Comparator.comparingLong(this::severity).thenComparingLong(this::nanos));
     }
 
-    private long severity(int logged) {
-        int event = texts.lastEvent(logged);
+    private long severity(Logged logged) {
         Value severity =
-                event < texts.firstEvent(logged)
+                logged.event < texts.firstEvent(logged.row)
                         ? Value.ABSENT
-                        : texts.ofEvent(event, LoggedExceptions.SEVERITY);
+                        : texts.ofEvent(logged.event, LoggedExceptions.SEVERITY);
         return severity.isNumber()
                 ? Long.parseLong(severity.text())
                 : LoggedExceptions.ERROR_SEVERITY;
     }
 
-    /** Reads the type and the message from the last exception event of a span that has either. */
-    private void readException(int row) {
-        int first = texts.firstEvent(row);
-        for (int event = texts.lastEvent(row); event >= first && !hasText(); event--) {
-            type = texts.ofEvent(event, "exception.type");
-            message = texts.ofEvent(event, "exception.message");
-            exceptionEvent = type.isPresent() ? event : -1;
+    private long nanos(Logged logged) {
+        return tree.start(logged.row) + (tree.isLogged(logged.row) ? 0 : texts.nanosSinceStart(logged.event));
+    }
+
+    /** Reads the type and the message from the span's last exception event that has either. */
+    private void readException() {
+        int first = texts.firstEvent(span);
+        for (int event = texts.lastEvent(span); event >= first && !hasText(); event--) {
+            if (!texts.isLogged(event)) {
+                readException(event);
+            }
         }
     }
 
-    private void readLogged(int row) {
-        readException(row);
+    private void readException(int event) {
+        type = texts.ofEvent(event, "exception.type");
+        message = texts.ofEvent(event, "exception.message");
+        exceptionEvent = type.isPresent() ? event : -1;
+    }
+
+    private void readLogged(Logged logged) {
+        if (logged.event >= texts.firstEvent(logged.row)) {
+            readException(logged.event);
+        }
         isLogged = hasText();
-        record = row;
+        record = logged;
     }
 
     /**
@@ -183,7 +211,7 @@ final class SpanError {
     boolean isLoggedApartFrom(int other) {
         return isLogged
                 && (severity(record) < LoggedExceptions.ERROR_SEVERITY
-                        || tree.start(record) < tree.start(other));
+                        || nanos(record) < tree.start(other));
     }
 
     private void readErrorLog() {
@@ -212,7 +240,7 @@ final class SpanError {
         for (int event = texts.lastEvent(span);
                 event >= texts.firstEvent(span) && !hasText();
                 event--) {
-            if (Conventions.isFailureEvent(texts.eventName(event))) {
+            if (Conventions.isFailureEvent(texts.eventName(event)) && !texts.isLogged(event)) {
                 message = texts.reasonOf(event);
                 if (!message.isPresent() && !tree.hasErrorStatus(span)) {
                     message = new Value("event:name", texts.eventName(event), false);
@@ -335,7 +363,8 @@ final class SpanError {
 
     boolean isCancellation() {
         return tree.outcome(span) == SpanOutcome.CANCELLED
-                || (mentions(CANCELLATION) && !isTimeout());
+                || Conventions.isClientAbort(type.text())
+ || (mentions(CANCELLATION) && !isTimeout());
     }
 
     boolean isTimeout() {
@@ -353,6 +382,21 @@ final class SpanError {
 
     boolean isNotFound() {
         return code.equals("404") || code.equals("NOT_FOUND");
+    }
+
+    /** Whether a call only found no value, as after a cache miss. */
+    boolean isNoValue() {
+        return isRefusal() && Conventions.isNoValue(message.text());
+    }
+
+    /** Whether the error has an exception, or a message that says more than its HTTP status. */
+    boolean explainsItself() {
+        return hasException || (hasText() && !ONLY_STATUS.matcher(message.text()).matches());
+    }
+
+    /** The code if it is a word, such as {@code context_length_exceeded}; else "". */
+    String codeInWords() {
+        return protocol.isEmpty() && WORDS.matcher(code).matches() ? code : "";
     }
 
     /** Whether only an event says that the span failed: it has no status and no code. */
@@ -436,7 +480,8 @@ final class SpanError {
         }
         if (withFilter && isLogged) {
             String ofType = type.isPresent() ? type.condition() : "";
-            error.setLoggedFilter(both(LoggedExceptions.CONDITION, both(ofType, hasCause)));
+            String isRecord = tree.isLogged(record.row) ? LoggedExceptions.CONDITION : "event." + LoggedExceptions.SEVERITY + " != nil";
+            error.setLoggedFilter(both(isRecord, both(ofType, hasCause)));
         }
         return error;
     }

@@ -2,6 +2,7 @@ package io.tempo.core.cause;
 
 import io.tempo.core.calls.Proxies;
 import io.tempo.core.calls.ProxyRole;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
@@ -13,7 +14,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.Dependencies;
-import io.tempo.core.names.GraphQlOperations;
+import io.tempo.core.names.BodyOperations;
 import io.tempo.core.names.NameList;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
@@ -72,7 +73,7 @@ final class SpanTexts {
                             Conventions.BODY_OPERATION,
                             List.of(
                                     "exception.type",
-                                    "error.kind",
+                                    LoggedExceptions.SEVERITY, "error.kind",
                                     "error.object",
                                     "message",
                                     "level"))
@@ -96,7 +97,7 @@ final class SpanTexts {
     private Texts names;
     private Background background;
     private Proxies proxies;
-    private GraphQlOperations graphQl;
+    private BodyOperations bodyOperations;
     private SpanWeights weights;
     private ServiceNamer services;
     private OperationNamer operations;
@@ -298,12 +299,12 @@ final class SpanTexts {
         return proxies;
     }
 
-    /** The GraphQL operation that a server span executes; {@link SpanTree#NONE} without one. */
-    int graphQlOperation(int span) {
-        if (graphQl == null) {
-            graphQl = new GraphQlOperations(table);
+    /** The {@linkplain BodyOperations operation} that a server span executes; {@link SpanTree#NONE} without one. */
+    int bodyOperation(int span) {
+        if (bodyOperations == null) {
+            bodyOperations = new BodyOperations(table);
         }
-        return graphQl.operationOf(span);
+        return bodyOperations.operationOf(span);
     }
 
     boolean isGraphQl(int span) {
@@ -440,6 +441,15 @@ final class SpanTexts {
         return table.spanEventStart()[span + 1] - 1;
     }
 
+    /** Whether an event of a real span was a log record; see {@link LoggedExceptions#isEvent}. */
+    boolean isLogged(int event) {
+        return LoggedExceptions.isEvent(table, event);
+    }
+
+    long nanosSinceStart(int event) {
+        return table.numbers(TraceTable.NumberField.EVENT_TIME_SINCE_START)[event];
+    }
+
     String eventName(int event) {
         StringColumn column = table.strings(StringField.EVENT_NAME);
         return column.strings().text(column.ids()[event]);
@@ -459,10 +469,10 @@ final class SpanTexts {
         for (String key : keys) {
             AttributeColumn column = table.attribute(scope, key);
             byte type = column == null ? ValueType.NIL : column.types()[owner];
-            if (type == ValueType.STRING || type == ValueType.INT) {
-                long value = column.values()[owner];
-                boolean isNumber = type == ValueType.INT;
-                String text = isNumber ? Long.toString(value) : column.strings().text((int) value);
+            long value = type == ValueType.NIL ? 0 : column.values()[owner];
+            boolean isNumber = ValueType.isWhole(type, value);
+            if (type == ValueType.STRING || isNumber) {
+                String text = isNumber ? Long.toString(ValueType.whole(type, value)) : column.strings().text((int) value);
                 if (!text.isBlank()) {
                     return new Value(fieldOf(scope, key), text, isNumber);
                 }

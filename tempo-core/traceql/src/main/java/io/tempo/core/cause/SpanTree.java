@@ -190,15 +190,16 @@ final class SpanTree {
     private int ownerOf(int exception) {
         int span = parent(exception);
         for (int depth = 0;
-                !hasFailed(span)
-                        && !isOk(span)
-                        && is(span, SpanKind.INTERNAL)
-                        && hasOwnParent(span)
-                        && depth < ErrorPropagation.MAX_DEPTH;
+                passesLogsOn(span) && depth < ErrorPropagation.MAX_DEPTH;
                 depth++) {
             span = parent(span);
         }
         return hasFailed(span) ? span : parent(exception);
+    }
+
+    /** Whether what is logged in a span explains the failure of its parent. */
+    boolean passesLogsOn(int span) {
+        return !hasFailed(span) && !isOk(span) && is(span, SpanKind.INTERNAL) && hasOwnParent(span);
     }
 
     /**

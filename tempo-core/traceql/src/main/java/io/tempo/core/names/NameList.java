@@ -101,7 +101,7 @@ public final class NameList {
     }
 
     /**
-     * Returns a function that reads a text or integer attribute of a span or resource, applies
+     * Returns a function that reads a text or whole-number attribute of a span or resource, applies
      * {@code function} to it, and gives the id of the result. {@code keys} are the attribute's
      * spellings, the preferred one first. The column of a key is read only when the earlier keys
      * give no name for some span or resource.
@@ -176,11 +176,11 @@ public final class NameList {
         }
 
         int idOf(int owner) {
-            return switch (types[owner]) {
-                case ValueType.STRING -> strings.applyAsInt((int) values[owner]);
-                case ValueType.INT -> numbers.applyAsInt(values[owner]);
-                default -> NONE;
-            };
+            byte type = types[owner];
+            if (type == ValueType.STRING) {
+                return strings.applyAsInt((int) values[owner]);
+            }
+            return ValueType.isWhole(type, values[owner]) ? numbers.applyAsInt(ValueType.whole(type, values[owner])) : NONE;
         }
     }
 

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  *       route of the spans that handle the request below it.
  *   <li>A span that Express names only "request handler" gets its route.
  *   <li>A GraphQL operation whose span has only a general name, such as "query", gets its type and
- *       its own name.
+ *       its own name. Likewise, "tools/call" of MCP gets its tool.
  *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. What has few
  *       values by the semantic conventions, such as a model or a {@linkplain Routes route}, is not
  *       masked. The other such values are agents, tools, query summaries, stored procedures, RPC
@@ -77,6 +77,7 @@ public final class OperationNamer {
                             + "|(HTTP |(?-i)(?=[A-Z]+$))(QUERY|TRACE|CONNECT)");
 
     private static final String HANDLER = "request handler";
+    private static final String TOOL_CALL = "tools/call";
 
     /** The names that instrumentations give to the spans of all GraphQL operations. */
     private static final Set<String> GRAPHQL_NAMES =
@@ -103,6 +104,7 @@ public final class OperationNamer {
     private final IntUnaryOperator generalNames;
     private final IntUnaryOperator graphQlTypes;
     private final IntUnaryOperator graphQlNames;
+    private final IntUnaryOperator tools;
     private final IntUnaryOperator systems;
     private final IntUnaryOperator statements;
     private final IntUnaryOperator statementsByWords;
@@ -155,12 +157,13 @@ public final class OperationNamer {
         generalNames =
                 names.mapping(
                         sent.strings(),
-                        name -> name.equals(HANDLER) || GRAPHQL_NAMES.contains(name) ? name : "");
+                        name -> name.equals(HANDLER) || name.equals(TOOL_CALL) || GRAPHQL_NAMES.contains(name) ? name : "");
         graphQlTypes =
                 attribute(
                         List.of(Conventions.GRAPHQL_TYPE),
                         type -> MessageNormalizer.ofName(type.toLowerCase(Locale.ROOT)));
         graphQlNames = attribute(List.of(Conventions.GRAPHQL_NAME), MessageNormalizer::ofName);
+        tools = attribute(List.of("gen_ai.tool.name", "mcp.tool.name"), MessageNormalizer::ofName);
         systems = attribute(Conventions.DATABASE_SYSTEM, Systems::nameOf);
         statements = attribute(Conventions.STATEMENT, Statements::nameOf);
         statementsByWords =
@@ -296,8 +299,11 @@ public final class OperationNamer {
      * attributes whose values must stay in the name are read only if anything was replaced.
      */
     private int maskedName(int span) {
-        if (generalNames.applyAsInt(sentNames[span]) != NONE
-                && graphQlTypes.applyAsInt(span) != NONE) {
+        int general = generalNames.applyAsInt(sentNames[span]);
+        if (general != NONE && names.text(general).equals(TOOL_CALL)) {
+            return withRoute.applyAsInt(general, tools.applyAsInt(span));
+        }
+        if (general != NONE && graphQlTypes.applyAsInt(span) != NONE) {
             return withRoute.applyAsInt(
                     graphQlTypes.applyAsInt(span), graphQlNames.applyAsInt(span));
         }

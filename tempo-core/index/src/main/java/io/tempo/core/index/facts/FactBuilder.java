@@ -275,7 +275,7 @@ final class FactBuilder {
             int position = naming.get().namingSpanOf(trace);
             named = position < 0 ? -1 : firstSpan[trace] + position;
         }
-        int operation = types.graphQlOperationOf(named < 0 ? top : named);
+        int operation = types.bodyOperationOf(named < 0 ? top : named);
         return operation < 0 ? named : operation;
     }
 

@@ -121,7 +121,7 @@ public final class RouteWalk {
 
     /**
      * For each span through which a request entered its service, the span that names its route:
-     * itself, or a GraphQL operation.
+     * itself, or the topmost operation of GraphQL, JSON-RPC or MCP.
      */
     private int[] routes = {};
 
@@ -281,7 +281,7 @@ public final class RouteWalk {
             next[span] = next[entries[span]];
             next[entries[span]] = span;
         }
-        if (type.protocol() == Protocol.GRAPHQL && types[entries[span]].kind() == SpanKind.SERVER) {
+        if (type.protocol() == Protocol.BODY_OPERATION && types[entries[span]].kind() == SpanKind.SERVER && routes[entries[span]] == entries[span]) {
             routes[entries[span]] = span;
         }
         // A job that spends only a part of its time in a long RPC is still timed.

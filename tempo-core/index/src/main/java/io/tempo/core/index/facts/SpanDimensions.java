@@ -56,8 +56,8 @@ public record SpanDimensions(
         LONG_RPC,
         /** The spans have the HTTP status 101, and last as long as their connection. */
         UPGRADE,
-        /** The spans are GraphQL operations that name their request. */
-        GRAPHQL
+        /** The spans are operations of GraphQL, JSON-RPC or MCP that name their request. */
+        BODY_OPERATION
     }
 
     /**

@@ -58,7 +58,7 @@ final class SpanDimensionsFinder {
     private final IntUnaryOperator responses;
     private final IntUnaryOperator rpcs;
     private final long[] durations;
-    private final GraphQlRoutes graphQl;
+    private final OperationRoutes bodyOperations;
     private final IntUnaryOperator polls;
     private final int[] resources;
     private final List<Deployment> deployments;
@@ -90,7 +90,7 @@ final class SpanDimensionsFinder {
                         code -> code.equals(SWITCHING_PROTOCOLS) ? code : "response");
         rpcs = codes.attribute(table, AttributeScope.SPAN, Conventions.RPC, _ -> "RPC");
         durations = table.numbers(NumberField.SPAN_DURATION);
-        graphQl = new GraphQlRoutes(table, services, operations);
+        bodyOperations = new OperationRoutes(table, services, operations);
         polls =
                 new NameList()
                         .attribute(
@@ -123,9 +123,9 @@ final class SpanDimensionsFinder {
         return types.get(numbers[span]);
     }
 
-    /** Returns the GraphQL operation that names the request of a server span; -1 if none does. */
-    int graphQlOperationOf(int span) {
-        return graphQl.operationOf(span);
+    /** Returns the operation that names the request of a server span; -1 if none does. */
+    int bodyOperationOf(int span) {
+        return bodyOperations.operationOf(span);
     }
 
     /**
@@ -208,8 +208,8 @@ final class SpanDimensionsFinder {
     }
 
     private SpanDimensions.Protocol protocolOf(int span) {
-        if (graphQl.namesRequest(span)) {
-            return SpanDimensions.Protocol.GRAPHQL;
+        if (bodyOperations.namesRequest(span)) {
+            return SpanDimensions.Protocol.BODY_OPERATION;
         }
         if (responses.applyAsInt(span) == upgrade) {
             return SpanDimensions.Protocol.UPGRADE;

@@ -9,6 +9,7 @@ import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
 import io.tempo.core.traceql.FieldExpression.Words;
+import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.ScalarExpression;
@@ -19,6 +20,7 @@ import io.tempo.core.traceql.Stage;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +36,9 @@ public final class ChangedQueries {
     /** The revision of this version. */
     public static final int REVISION = 2;
 
+    private static final Set<Intrinsic> COMPUTED =
+            Set.of(Intrinsic.SPAN_OUTCOME, Intrinsic.TRACE_OUTCOME, Intrinsic.OPERATION, Intrinsic.CALL_TARGET, Intrinsic.CALL_OUTCOME);
+
     private ChangedQueries() {}
 
     /**
@@ -46,10 +51,22 @@ public final class ChangedQueries {
         }
         if (stages(pipeline)
                 .flatMap(ChangedQueries::expressions)
-                .anyMatch(ChangedQueries::hasOptionalAlternative)) {
+                .anyMatch(one -> hasOptionalAlternative(one) || hasComputedName(one))) {
             revisions.add(2);
         }
         return revisions;
+    }
+
+    /** Revision 2 has other rules for outcomes, and for the names of operations and dependencies. */
+    private static boolean hasComputedName(FieldExpression expression) {
+        return switch (expression) {
+            case BinaryOperation both -> hasComputedName(both.left()) || hasComputedName(both.right());
+            case UnaryOperation unary -> hasComputedName(unary.operand());
+            case Exists exists -> hasComputedName(exists.operand());
+            case NotExists not -> hasComputedName(not.operand());
+            case FieldExpression.IntrinsicField(Intrinsic intrinsic, _) -> COMPUTED.contains(intrinsic);
+            case Attribute _, Literal _, Words _ -> false;
+        };
     }
 
     /** Before revision 2, {@code ||} was false if an operand was missing or of another type. */

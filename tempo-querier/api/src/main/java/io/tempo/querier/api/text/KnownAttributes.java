@@ -42,7 +42,8 @@ public final class KnownAttributes {
                     List.of("db.sql.table", "db.collection.name"),
                     List.of("net.peer.name", "net.host.name", "server.address"),
                     List.of("net.peer.port", "net.host.port", "server.port"),
-                    List.of("peer.service", "service.peer.name"),
+                    List.of("peer.service", "service.peer.name", "server.service.name"),
+ List.of("messaging.system", "messaging.system.name"),
                     List.of("enduser.id", "user.id"));
 
     private final Map<String, Set<Scope>> scopesByKey = new TreeMap<>();

@@ -2,7 +2,7 @@ package io.tempo.core.index.facts;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.names.GraphQlOperations;
+import io.tempo.core.names.BodyOperations;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.search.TraceOrder;
@@ -13,19 +13,19 @@ import java.util.Map;
 import java.util.function.IntToLongFunction;
 
 /**
- * The {@link GraphQlOperations} of a table that count as routes. Clients choose their names, so
+ * The {@link BodyOperations} of a table that count as routes. Clients choose their names, so
  * only a service's most frequent ones do. The requests of the others keep their server span's name.
  */
-final class GraphQlRoutes {
+final class OperationRoutes {
 
     /** The most operations of one service in a table. */
     static final int MAX_OPERATIONS = 200;
 
-    private final GraphQlOperations found;
+    private final BodyOperations found;
     private final BitSet naming = new BitSet();
 
-    GraphQlRoutes(TraceTable table, ServiceNamer services, OperationNamer operations) {
-        found = new GraphQlOperations(table);
+    OperationRoutes(TraceTable table, ServiceNamer services, OperationNamer operations) {
+        found = new BodyOperations(table);
         if (found.isEmpty()) {
             return;
         }
