@@ -169,6 +169,9 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public synchronized StringColumn strings(StringField field) {
+        if (field == StringField.SPAN_REQUEST_OUTCOME) {
+            return RequestOutcomes.of(this);
+        }
         StringColumn column = texts.get(field);
         if (column == null) {
             column =
@@ -262,7 +265,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public boolean mayContain(StringField field, byte[] value) {
-        return field == StringField.SPAN_OUTCOME || occurs(value);
+        return field == StringField.SPAN_OUTCOME || field == StringField.SPAN_REQUEST_OUTCOME || occurs(value);
     }
 
     @Override
@@ -364,7 +367,7 @@ public final class SpanTable implements TraceTable {
             case SPAN_NAME -> inOrder(c.spanName, spans, n);
             case SPAN_STATUS_MESSAGE -> inOrder(c.spanStatusMessage, spans, n);
             case SPAN_TRACE_STATE -> inOrder(c.spanTraceState, spans, n);
-            case SPAN_OUTCOME -> throw new IllegalArgumentException(field + " is not stored");
+            case SPAN_OUTCOME, SPAN_REQUEST_OUTCOME -> throw new IllegalArgumentException(field + " is not stored");
             case SCOPE_NAME -> c.scopeName;
             case SCOPE_VERSION -> c.scopeVersion;
             case EVENT_NAME -> inOrder(c.eventName, events(), events().length);

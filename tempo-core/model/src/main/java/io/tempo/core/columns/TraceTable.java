@@ -283,6 +283,8 @@ public interface TraceTable {
         SPAN_TRACE_STATE,
         /** Owner: span. Not stored in blocks, but computed by {@link SpanOutcomes}. */
         SPAN_OUTCOME,
+        /** Owner: span. Not stored in blocks, but computed by {@link RequestOutcomes}. */
+        SPAN_REQUEST_OUTCOME,
         /** Owner: scope. */
         SCOPE_NAME,
         /** Owner: scope. */

@@ -52,6 +52,9 @@ public final class Conventions {
     public static final List<String> MESSAGING_OPERATION =
             List.of("messaging.operation.type", "messaging.operation");
 
+    /** The {@link #MESSAGING_OPERATION} that asks a queue for messages. */
+    public static final String RECEIVE = "receive";
+
     /** The id of a message, which is the same in each attempt; the last ones within a partition. */
     public static final List<String> MESSAGE_ID =
             List.of(

@@ -25,4 +25,9 @@ public enum SpanOutcome {
     public String condition() {
         return "span:outcome = \"" + word() + '"';
     }
+
+    /** The outcome of a request with two spans: failed, else refused, else cancelled, else ok. */
+    public SpanOutcome worse(SpanOutcome other) {
+        return this == OK || (other != OK && other.compareTo(this) < 0) ? other : this;
+    }
 }

@@ -7,6 +7,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.RequestOutcomes;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
@@ -528,6 +529,9 @@ final class BlockTraceTable implements TraceTable {
     }
 
     private StringColumn readStrings(StringField field) throws IOException {
+        if (field == StringField.SPAN_REQUEST_OUTCOME) {
+            return RequestOutcomes.of(this);
+        }
         if (field == StringField.SPAN_OUTCOME) {
             return SpanOutcomes.compute(this, key -> attributeEntries(AttributeScope.SPAN, key));
         }
@@ -542,7 +546,7 @@ final class BlockTraceTable implements TraceTable {
         int owners =
                 switch (field) {
                     case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> traceCount();
-                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME ->
+                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME, SPAN_REQUEST_OUTCOME ->
                             spanCount();
                     case SCOPE_NAME, SCOPE_VERSION -> scopeCount();
                     case EVENT_NAME -> spanEventStart()[spanCount()];
@@ -562,6 +566,7 @@ final class BlockTraceTable implements TraceTable {
                             new StringColumn(data.ids(), data.strings()), this::internService);
             case SPAN_NAME,
                     SPAN_OUTCOME,
+                    SPAN_REQUEST_OUTCOME,
                     SCOPE_NAME,
                     SCOPE_VERSION,
                     EVENT_NAME,

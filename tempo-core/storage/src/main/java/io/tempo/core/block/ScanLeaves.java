@@ -1,5 +1,6 @@
 package io.tempo.core.block;
 
+import io.tempo.core.columns.RequestOutcomes;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -53,7 +54,7 @@ final class ScanLeaves {
             case SPAN_NAME -> schema.spanName;
             case SPAN_STATUS_MESSAGE -> schema.spanStatusMessage;
             case SPAN_TRACE_STATE -> schema.spanTraceState;
-            case SPAN_OUTCOME -> -1;
+            case SPAN_OUTCOME, SPAN_REQUEST_OUTCOME -> -1;
             case SCOPE_NAME -> schema.scopeName;
             case SCOPE_VERSION -> schema.scopeVersion;
             case EVENT_NAME -> schema.eventName;
@@ -74,6 +75,11 @@ final class ScanLeaves {
             case NumberField field -> ahead.addRequired(leaf(schema, field));
             case StringField.SPAN_OUTCOME -> {
                 for (TableColumn input : SpanOutcomes.INPUTS) {
+                    add(input);
+                }
+            }
+            case StringField.SPAN_REQUEST_OUTCOME -> {
+                for (TableColumn input : RequestOutcomes.INPUTS) {
                     add(input);
                 }
             }

@@ -87,6 +87,7 @@ final class TagValueReader {
                     PARENT_SERVICE,
                     CALL_TARGET,
                     CALL_OUTCOME,
+                    REQUEST_OUTCOME,
                     SPAN_ID,
                     SPAN_PARENT_ID,
                     SPAN_CHILD_COUNT,

@@ -16,6 +16,8 @@ public enum Intrinsic {
     SPAN_OUTCOME("span:outcome", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. The name without what differs from request to request. */
     OPERATION("span:operation", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. As {@link #SPAN_OUTCOME}, for the request to its service that a span stands for; "" for other spans. */
+    REQUEST_OUTCOME("span:requestOutcome", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. The service's name, after its namespace if it has one. */
     SERVICE("span:service", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. The {@link #SERVICE} of the span's parent; "" if it has none. */

@@ -46,6 +46,7 @@ final class Lexer {
                     "outcome",
                     "callTarget",
                     "callOutcome",
+                    "requestOutcome",
                     "name",
                     "status",
                     "statusMessage",

@@ -84,6 +84,7 @@ public final class TraceFilterQuery {
                     PARENT_SERVICE,
                     CALL_TARGET,
                     CALL_OUTCOME,
+                    REQUEST_OUTCOME,
                     ROOT_NAME,
                     ROOT_SERVICE_NAME,
                     TRACE_ID,

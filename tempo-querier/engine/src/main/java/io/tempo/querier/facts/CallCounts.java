@@ -79,8 +79,7 @@ public final class CallCounts {
      *
      * @param service the full name of the service that sent the spans
      * @param call the caller, the target and the outcome. If the target is empty, the spans are
-     *     counted as requests to the service: these are server spans, consumer spans, and roots
-     *     that are not calls
+     *     counted as requests to the service
      * @param weight how many real spans each counted span represents. A negative weight cancels an
      *     earlier count: a call may seem unanswered in one block, until its callee's span is found
      *     in another
@@ -319,8 +318,8 @@ public final class CallCounts {
             if (type.call() != null) {
                 calls[number] = histogramOf(new Group(type.service(), type.call(), each));
             }
-            if (type.isRequest() && !type.isSkippedSidecar()) {
-                requests[number] = histogramOf(new Group(type.service(), requestOf(type), each));
+            if (requestOf(type) != null) {
+ requests[number] = histogramOf(new Group(type.service(), requestOf(type), each));
             }
         }
     }
@@ -370,6 +369,7 @@ public final class CallCounts {
                 continue;
             }
             Set<BoundarySpan> answered = new HashSet<>();
+            Set<BoundarySpan> recounted = new HashSet<>();
             List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
             for (OrphanParents.Orphan server : misplaced) {
                 if (server.span().type().call() != null && spec.covers(server.span().second())) {
@@ -388,6 +388,15 @@ public final class CallCounts {
                         weights.applyAsDouble(fragments.get(found.fragment()).source().source());
                 double ofChild =
                         weights.applyAsDouble(fragments.get(orphan.fragment()).source().source());
+                SpanDimensions child = orphan.span().type();
+                if (child.continuesRequestOf(parent.type())) {
+                    replaceRequest(orphan.span(), null, spec, ofChild);
+                    if (child.request() != null && child.request() != SpanOutcome.OK && recounted.add(parent)) {
+                        replaceRequest(parent, child.request().worse(parent.type().outcome()), spec, ofParent);
+                    }
+                } else if (parent.type().receivesFor(child) && recounted.add(parent)) {
+                    replaceRequest(parent, null, spec, ofParent);
+                }
                 SpanDimensions.Call own = parent.type().call();
                 CallTarget target =
                         own == null
@@ -396,8 +405,7 @@ public final class CallCounts {
                 boolean isOpen = target != null && target.kind() != CallTarget.Kind.SERVICE;
                 if (spec.covers(orphan.span().second())) {
                     addAnswer(parent.type(), isOpen ? target : null, orphan.span(), ofParent);
-                    SpanDimensions child = orphan.span().type();
-                    // A sidecar proxy's only span was counted as a call to an unknown target.
+ // A sidecar proxy's only span was counted as a call to an unknown target.
                     // Subtract that call, now that the span turns out to answer another service.
                     if (child.call() != null
                             && child.call().target().equals(UNKNOWN)
@@ -406,7 +414,7 @@ public final class CallCounts {
                     }
                 }
                 if (isOpen
-                        && answers(orphan.span().type(), parent.type())
+                        && answers(child, parent.type())
                         && spec.covers(parent.second())
                         && answered.add(parent)) {
                     takeBack(parent, ofParent);
@@ -431,14 +439,7 @@ public final class CallCounts {
                     new Group(type.service(), type.call(), before),
                     new Group(type.service(), whole.call(number), after),
                     span.duration());
-            boolean wasRequest = type.isRequest() && !type.isSkippedSidecar();
-            replace(
-                    new Group(type.service(), wasRequest ? requestOf(type) : null, before),
-                    new Group(
-                            type.service(),
-                            whole.isRequest(number) ? requestOf(type) : null,
-                            after),
-                    0);
+            replace(new Group(type.service(), requestOf(type), before), new Group(type.service(), requestOf(whole.request(number)), after), 0);
         }
     }
 
@@ -453,7 +454,20 @@ public final class CallCounts {
     }
 
     private static SpanDimensions.Call requestOf(SpanDimensions type) {
-        return new SpanDimensions.Call("", "", type.outcome());
+        return type.isSkippedSidecar() ? null : requestOf(type.request());
+    }
+
+    private static SpanDimensions.Call requestOf(SpanOutcome outcome) {
+        return outcome == null ? null : new SpanDimensions.Call("", "", outcome);
+    }
+
+    /** Gives the request of a span another outcome, or with null, takes it back. */
+    private void replaceRequest(BoundarySpan span, SpanOutcome outcome, CountSpec spec, double weight) {
+        SpanDimensions type = span.type();
+        double each = weight * type.adjustedCount();
+        if (weight != 0 && spec.covers(span.second()) && requestOf(type) != null) {
+            replace(new Group(type.service(), requestOf(type), each), new Group(type.service(), requestOf(outcome), each), 0);
+        }
     }
 
     /**

@@ -57,6 +57,14 @@ final class Dictionary {
 
     private static final int UNSAMPLED = 1 << 12;
 
+    /**
+     * The request's outcome plus one is in the three bits from this one. They are 0 in the facts
+     * that a process of 0.13 sends, in which each entry span is a request.
+     */
+    private static final int REQUEST_SHIFT = 13;
+
+    private static final int NO_REQUEST = 7;
+
     private static final List<SpanDimensions.Protocol> PROTOCOLS =
             List.of(SpanDimensions.Protocol.values());
     private static final List<ProxyRole> ROLES = List.of(ProxyRole.values());
@@ -140,10 +148,15 @@ final class Dictionary {
     private SpanDimensions decodeSpanType(int row) {
         int flags = spanTypes.getInt(FLAGS, row);
         String target = text(spanTypes.getInt(TARGET, row));
+        SpanKind kind = KINDS.get(spanTypes.getInt(KIND, row));
+        int request = (flags >> REQUEST_SHIFT) & 7;
+        if (request == 0) {
+            boolean isEntry = (flags & ROOT) != 0 || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
+            request = isEntry && kind != SpanKind.CLIENT ? spanTypes.getInt(OUTCOME, row) + 1 : NO_REQUEST;
+        }
         return new SpanDimensions(
                 text(spanTypes.getInt(SERVICE, row)),
-                text(spanTypes.getInt(OPERATION, row)),
-                KINDS.get(spanTypes.getInt(KIND, row)),
+                text(spanTypes.getInt(OPERATION, row)), kind,
                 OUTCOMES.get(spanTypes.getInt(OUTCOME, row)),
                 (flags & ROOT) != 0,
                 (flags & SUCCESS) != 0,
@@ -165,7 +178,7 @@ final class Dictionary {
                 (flags & PROBE) != 0,
                 ROLES.get((flags >> PROXY_SHIFT) & 7),
                 (flags & SKIPPED_SIDECAR) != 0,
-                PROTOCOLS.get((flags >> PROTOCOL_SHIFT) & 3));
+                PROTOCOLS.get((flags >> PROTOCOL_SHIFT) & 3), request == NO_REQUEST ? null : OUTCOMES.get(request - 1));
     }
 
     private ErrorType decodeErrorType(int number) {
@@ -282,7 +295,7 @@ final class Dictionary {
                                     | (type.isWeightOfTrace() ? WEIGHT_OF_TRACE : 0)
                                     | (type.isUnsampled() ? UNSAMPLED : 0)
                                     | (type.protocol().ordinal() << PROTOCOL_SHIFT)
-                                    | (type.isProbe() ? PROBE : 0)
+                                    | ((type.request() == null ? NO_REQUEST : type.request().ordinal() + 1) << REQUEST_SHIFT) | (type.isProbe() ? PROBE : 0)
                                     | (type.isSkippedSidecar() ? SKIPPED_SIDECAR : 0)
                                     | (type.proxy().ordinal() << PROXY_SHIFT))
                     .set(ENVIRONMENT, name(type.deployment().environment()))

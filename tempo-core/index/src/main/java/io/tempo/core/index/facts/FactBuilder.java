@@ -93,7 +93,7 @@ final class FactBuilder {
                     false,
                     ProxyRole.NONE,
                     false,
-                    SpanDimensions.Protocol.OTHER);
+                    SpanDimensions.Protocol.OTHER, null);
 
     private final TraceTable table;
     private final int[] firstSpan;

@@ -25,6 +25,8 @@ import io.tempo.core.traceql.SpanKind;
  * @param isProbe whether the spans are health checks or scrapes, if they begin their trace
  * @param isSkippedSidecar whether the spans only pass a call on; see {@link
  *     io.tempo.core.calls.Sidecars}
+ * @param request the outcome of the request to their service that each of the spans represents;
+ *     null if they represent none. See {@link io.tempo.core.columns.RequestOutcomes}
  */
 public record SpanDimensions(
         String service,
@@ -44,7 +46,7 @@ public record SpanDimensions(
         boolean isProbe,
         ProxyRole proxy,
         boolean isSkippedSidecar,
-        Protocol protocol) {
+        Protocol protocol, SpanOutcome request) {
 
     /** A connection that lasts this long may be meant to stay open. */
     static final long STREAM_NANOS = 120_000_000_000L;
@@ -109,8 +111,13 @@ public record SpanDimensions(
         return adjustedCount == 1 && !isUnsampled ? traceWeight : adjustedCount;
     }
 
-    /** Returns whether the service map counts the spans as requests to their service. */
-    public boolean isRequest() {
-        return isEntry() && kind != SpanKind.CLIENT;
+    /** Returns whether the spans belong to the request of a parent in another fragment. */
+    public boolean continuesRequestOf(SpanDimensions parent) {
+        return kind == SpanKind.SERVER && parent.kind == kind && service.equals(parent.service) && !parent.proxy.isSidecar();
+    }
+
+    /** Returns whether the spans only receive the message of a child in another fragment. */
+    public boolean receivesFor(SpanDimensions child) {
+        return isPoll && kind == SpanKind.CONSUMER && child.kind == kind && service.equals(child.service);
     }
 }

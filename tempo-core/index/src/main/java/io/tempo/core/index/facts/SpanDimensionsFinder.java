@@ -11,6 +11,7 @@ import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
@@ -49,6 +50,7 @@ final class SpanDimensionsFinder {
     private final Dependencies dependencies;
     private final StringColumn targets;
     private final StringColumn callOutcomes;
+    private final StringColumn requests;
     private final Sidecars sidecars;
     private final Proxies proxies;
     private final Probes probes;
@@ -75,6 +77,7 @@ final class SpanDimensionsFinder {
         Calls calls = Calls.of(table);
         targets = calls.targets();
         callOutcomes = calls.outcomes();
+        requests = table.strings(StringField.SPAN_REQUEST_OUTCOME);
         sidecars = calls.sidecars();
         proxies = new Proxies(table);
         probes = new Probes(table, operations);
@@ -97,7 +100,7 @@ final class SpanDimensionsFinder {
                                 table,
                                 AttributeScope.SPAN,
                                 Conventions.MESSAGING_OPERATION,
-                                type -> type.equals("receive") ? type : "");
+                                type -> type.equals(Conventions.RECEIVE) ? type : "");
         resources = table.spanResource();
         deployments = Deployment.ofResources(table);
         numbers = new int[table.spanCount()];
@@ -149,7 +152,7 @@ final class SpanDimensionsFinder {
                         | (sidecars.skipped().get(span) ? 1 << 15 : 0)
                         | proxy.ordinal() << 16
                         | protocolOf(span).ordinal() << 19
-                        | (weights.isUnsampled(span) ? 1 << 21 : 0);
+                        | (weights.isUnsampled(span) ? 1 << 21 : 0) | (followsSidecar(span, kind) ? 1 << 22 : 0) | requests.ids()[span] << 23;
         long hash = mix(0, services.idOf(span), operations.idOf(span));
         hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameList.NONE);
         if (target != NameList.NONE) {
@@ -204,7 +207,20 @@ final class SpanDimensionsFinder {
                 isProbe(span, kind, proxy),
                 proxy,
                 sidecars.skipped().get(span),
-                protocolOf(span));
+                protocolOf(span), requestOf(span, kind));
+    }
+
+    private SpanOutcome requestOf(int span, SpanKind kind) {
+        String word = requests.strings().text(requests.ids()[span]);
+        if (word.isEmpty()) {
+            return followsSidecar(span, kind) ? outcomes.apply(span) : null;
+        }
+        return SpanOutcome.valueOf(word.toUpperCase(Locale.ROOT));
+    }
+
+    /** A sidecar may have its application's name. The map skips it, and needs the span below. */
+    private boolean followsSidecar(int span, SpanKind kind) {
+        return kind == SpanKind.SERVER && parents[span] >= 0 && sidecars.skipped().get(parents[span]);
     }
 
     private SpanDimensions.Protocol protocolOf(int span) {

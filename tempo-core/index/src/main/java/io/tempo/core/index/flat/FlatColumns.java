@@ -55,7 +55,7 @@ final class FlatColumns {
                     StringField.SPAN_TRACE_STATE,
                     "traceState",
                     StringField.SPAN_OUTCOME,
-                    "outcome",
+                    "outcome", StringField.SPAN_REQUEST_OUTCOME, "requestOutcome",
                     NumberField.SPAN_NESTED_SET_PARENT,
                     "nestedSetParent");
 

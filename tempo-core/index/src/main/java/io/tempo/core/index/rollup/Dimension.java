@@ -8,6 +8,7 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TraceQl;
 
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -22,6 +23,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension KIND = of(Type.CODE, "kind");
     static final Dimension STATUS = of(Type.CODE, "status");
     static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
+    static final Dimension REQUEST_OUTCOME = of(Type.TEXT, "span:requestOutcome");
     static final Dimension FULL_SERVICE = of(Type.TEXT, "span:service");
     static final Dimension OPERATION = of(Type.TEXT, "span:operation");
     static final Dimension PARENT_SERVICE = of(Type.TEXT, "span:parentService");
@@ -67,11 +69,9 @@ record Dimension(Type type, FieldExpression expression, String text) {
         return equals(KIND) ? NumberField.SPAN_KIND : NumberField.SPAN_STATUS;
     }
 
-    /** Returns the source column of the span name or outcome; empty for other dimensions. */
+    /** Returns the source column of the span name or an outcome; empty for other dimensions. */
     Optional<StringField> texts() {
-        return equals(NAME)
-                ? Optional.of(StringField.SPAN_NAME)
-                : equals(OUTCOME) ? Optional.of(StringField.SPAN_OUTCOME) : Optional.empty();
+        return Optional.ofNullable(Map.of(NAME, StringField.SPAN_NAME, OUTCOME, StringField.SPAN_OUTCOME, REQUEST_OUTCOME, StringField.SPAN_REQUEST_OUTCOME).get(this));
     }
 
     /** The placeholder value in a tier that has dropped this dimension. */

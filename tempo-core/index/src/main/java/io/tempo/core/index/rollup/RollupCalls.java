@@ -3,7 +3,7 @@ package io.tempo.core.index.rollup;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.traceql.SpanKind;
+
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.io.IOException;
@@ -27,8 +27,7 @@ public final class RollupCalls {
     private static final RollupView REQUESTS = RollupView.OPERATIONS;
     private static final int REQUEST_DIMENSIONS =
             REQUESTS.bit(Dimension.FULL_SERVICE)
-                    | REQUESTS.bit(Dimension.OUTCOME)
-                    | REQUESTS.bit(Dimension.KIND)
+                    | REQUESTS.bit(Dimension.REQUEST_OUTCOME)
                     | REQUESTS.weightBit;
 
     private final Rollups rollups;
@@ -166,7 +165,7 @@ public final class RollupCalls {
         }
     }
 
-    /** Empty for root spans that are clients, and so no requests. */
+    /** Empty for spans that stand for no request. */
     private static Optional<Group> groupOf(RollupView view, Object[] values, double weight)
             throws IOException {
         Function<Dimension, Object> value = dimension -> values[view.dimensions.indexOf(dimension)];
@@ -180,14 +179,14 @@ public final class RollupCalls {
                             outcomeOf(value.apply(Dimension.CALL_OUTCOME)),
                             weight));
         }
-        return (long) value.apply(Dimension.KIND) == SpanKind.CLIENT.code()
+        return value.apply(Dimension.REQUEST_OUTCOME).equals("")
                 ? Optional.empty()
                 : Optional.of(
                         new Group(
                                 service,
                                 "",
                                 "",
-                                outcomeOf(value.apply(Dimension.OUTCOME)),
+                                outcomeOf(value.apply(Dimension.REQUEST_OUTCOME)),
                                 weight));
     }
 

@@ -16,13 +16,13 @@ import java.util.List;
 public final class RollupPart implements IndexPart {
 
     /** One {@link Directory} for each member; an empty page for a member without a rollup. */
-    static final String DIRECTORIES = "rollup.directories.2";
+    static final String DIRECTORIES = "rollup.directories.3";
 
     /**
      * For each {@link RollupSection}, one page for each member, so that a query reads one range. An
      * empty page is a section that was left out.
      */
-    static final String SECTIONS = "rollup.sections.2";
+    static final String SECTIONS = "rollup.sections.3";
 
     /** Creates the part; it has no state. */
     public RollupPart() {}

@@ -57,9 +57,7 @@ enum RollupView {
             List.of(
                     SERVICE,
                     FULL_SERVICE,
-                    STATUS,
-                    OUTCOME,
-                    KIND,
+                    STATUS, OUTCOME, Dimension.REQUEST_OUTCOME, KIND,
                     ROOT,
                     NAME,
                     Dimension.OPERATION,

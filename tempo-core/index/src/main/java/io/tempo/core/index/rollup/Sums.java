@@ -24,9 +24,9 @@ import java.util.function.Predicate;
  * @param hasAllSections false if some sections of the blocks' own rollups did not fit into the file
  */
 record Sums(List<Run> runs, boolean hasAllSections) implements Cacheable {
-    static final String PART = "rollup.sums.1";
-    static final String DIRECTORIES = "rollup.sum-directories.1";
-    static final String SECTIONS = "rollup.sum-sections.1";
+    static final String PART = "rollup.sums.2";
+    static final String DIRECTORIES = "rollup.sum-directories.2";
+    static final String SECTIONS = "rollup.sum-sections.2";
 
     private static final Map<RollupSection, Integer> ORDER =
             Maps.toMap(CoarseRollup.SUMMED, CoarseRollup.SUMMED::indexOf);

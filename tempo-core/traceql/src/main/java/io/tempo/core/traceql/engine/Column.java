@@ -79,6 +79,7 @@ sealed interface Column {
             case STATUS_MESSAGE -> new Text(StringField.SPAN_STATUS_MESSAGE, Level.SPAN);
             case KIND -> new Numbers(NumberField.SPAN_KIND, Type.KIND, Level.SPAN);
             case SPAN_OUTCOME -> new Text(StringField.SPAN_OUTCOME, Level.SPAN);
+            case REQUEST_OUTCOME -> new Text(StringField.SPAN_REQUEST_OUTCOME, Level.SPAN);
             case TRACE_OUTCOME -> Computed.TRACE_OUTCOME;
             case OPERATION -> Computed.OPERATION;
             case SERVICE -> Computed.SERVICE;

@@ -25,6 +25,7 @@ public final class JoinedCalls implements CallSpans {
 
     private final List<Orphan> spans;
     private final int[] parents;
+    private final SpanOutcome[] requests;
     private final double traceWeight;
     private final CallFinder finder;
 
@@ -49,6 +50,16 @@ public final class JoinedCalls implements CallSpans {
             Orphan parent = boundary.findParent(orphan);
             if (parent != null) {
                 parents[numbers.get(Place.of(orphan))] = numbers.get(Place.of(parent));
+            }
+        }
+        requests = spans.stream().map(one -> one.span().type().request()).toArray(SpanOutcome[]::new);
+        for (int span = 0; span < parents.length; span++) {
+            int parent = parents[span];
+            if (parent >= 0 && type(parent).receivesFor(type(span))) {
+                requests[parent] = null;
+            } else if (parent >= 0 && requests[span] != null && type(span).continuesRequestOf(type(parent))) {
+                requests[parent] = requests[parent] == null ? null : requests[parent].worse(requests[span]);
+                requests[span] = null;
             }
         }
         traceWeight = JoinedTrace.weightOf(fragments);
@@ -82,9 +93,9 @@ public final class JoinedCalls implements CallSpans {
         return type(span).adjustedCountIn(traceWeight);
     }
 
-    /** Whether a span is a request to its service. */
-    public boolean isRequest(int span) {
-        return type(span).isRequest() && !finder.isSkipped(span);
+    /** The outcome of the request to its service that a span stands for; null if there is none. */
+    public SpanOutcome request(int span) {
+        return finder.isSkipped(span) ? null : requests[span];
     }
 
     /** The call for which a span stands; null if there is none. */
