@@ -79,6 +79,8 @@ export interface ErrorGroups {
 /** The response of `/api/errors/{id}`: who is affected by the errors of a group, or of several. */
 export interface Impact {
   group: ErrorGroup;
+  /** The sample of the requests without the error. */
+  others: Sample;
   /** The groups that `group` adds up, if there are several. */
   parts: ErrorGroup[];
   /** Those with different frames in a sample, the most frequent first. */

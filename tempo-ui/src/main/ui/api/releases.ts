@@ -6,6 +6,8 @@ import { labelOf, occupied, seriesOf, stepOf, type Series } from './metrics';
 /** A version of a service that runs beside an earlier one, or after it. */
 export interface Release {
   service: string;
+  /** Only if the service runs in several. */
+  environment?: string;
   version: string;
   /** The version that appeared before it. */
   previous: string;
@@ -15,6 +17,17 @@ export interface Release {
 
 export const SERVICE = 'resource.service.name';
 export const VERSION = 'resource.service.version';
+
+const ENVIRONMENT = ['resource.deployment.environment.name', 'resource.deployment.environment'];
+/** Stands for the environment of spans that name none. */
+const UNNAMED = 'no environment';
+
+/** The condition for the spans of a {@link Release.environment}. */
+export function inEnvironment(name: string): string {
+  return name === UNNAMED
+    ? ENVIRONMENT.map((field) => `${field} = nil`).join(' && ')
+    : ENVIRONMENT.map((field) => `${field} = ${JSON.stringify(name)}`).join(' || ');
+}
 
 /** Fields that say where services run. */
 const PLACE = /^resource\.(?!service\.(name|version)$)|^\.(.*[._])?(environment|env|namespace|cluster|region|zone)\b/;
@@ -38,32 +51,35 @@ export function serviceIn(query: string): string | undefined {
 /**
  * The releases of all services in a range and a {@link placeIn place}, the newest first.
  *
- * @param withUnversioned whether spans without a version count as the version `''`
+ * @param areCompared whether each environment has its own releases, and spans without a version count as the version `''`.
+ *   Rollups cannot answer that
  */
 export async function releasesOf(
   range: Range,
   place: string[],
-  withUnversioned: boolean,
+  areCompared: boolean,
   signal: AbortSignal,
 ): Promise<Release[]> {
-  const spans = [...(withUnversioned ? [] : [`${VERSION} != nil`]), ...place].join(' && ');
-  const query = `{ ${spans} } | count_over_time() by (${SERVICE}, ${VERSION}) with (exemplars=false, sample=true)`;
+  const spans = [...(areCompared ? [] : [`${VERSION} != nil`]), ...place].join(' && ');
+  const fields = [SERVICE, VERSION, ...(areCompared ? ENVIRONMENT : [])].join(', ');
+  const query = `{ ${spans} } | count_over_time() by (${fields}) with (exemplars=false, sample=true)`;
   return releasesIn((await seriesOf(query, range, signal)).series ?? [], range);
 }
 
-/** Finds the releases in span counts by service and version. */
+/** Finds the releases in span counts by service, version and perhaps environment. */
 export function releasesIn(series: Series[], range: Range, step = stepOf(range)): Release[] {
   const versions = series
     .flatMap((one) => {
       const at = occupied([one], range, step)?.start;
-      return at === undefined
-        ? []
-        : [{ service: labelOf(one, SERVICE) ?? '', version: labelOf(one, VERSION)?.replace(/^nil$/, '') ?? '', at }];
+      const textOf = (field: string) => labelOf(one, field)?.replace(/^nil$/, '') ?? '';
+      const environment = ENVIRONMENT.map(textOf).find(Boolean) ?? UNNAMED;
+      return at === undefined ? [] : [{ service: labelOf(one, SERVICE) ?? '', environment, version: textOf(VERSION), at }];
     })
     .sort((a, b) => b.at - a.at || b.version.localeCompare(a.version, 'en', { numeric: true }));
-  return versions.flatMap(({ service, version, at }, i) => {
-    const before = versions.slice(i + 1).find((other) => other.service === service);
+  return versions.flatMap(({ service, environment, version, at }, i) => {
+    const before = versions.slice(i + 1).find((other) => other.service === service && other.environment === environment && other.version !== version);
+    const place = versions.some((other) => other.service === service && other.environment !== environment) && { environment };
     // The first step may be too short to have spans of all running versions.
-    return before ? [{ service, version, previous: before.version, at: at > before.at + step ? at : undefined }] : [];
+    return before ? [{ service, ...place, version, previous: before.version, at: at > before.at + step ? at : undefined }] : [];
   });
 }

@@ -1,5 +1,5 @@
 import type { Sides } from '../api/changes';
-import { SERVICE, VERSION } from '../api/releases';
+import { inEnvironment, SERVICE, VERSION } from '../api/releases';
 import { latestOf, type Range } from '../state/range';
 import type { View } from '../state/url';
 import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, narrowed, queryOf, wantsTraces } from './conditions';
@@ -80,11 +80,12 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
       return { current: { query: selected, range: part ?? range }, baseline: { query: others, range } };
     }
     case 'version': {
-      const { service, version, previous } = view;
+      const { service, environment, version, previous } = view;
+      const place = environment === undefined ? '' : ` && (${inEnvironment(environment)})`;
       const side = (name?: string) => ({
         query: inTracesOf(
           query,
-          `${SERVICE} = ${JSON.stringify(service)} && ${VERSION} = ${name ? JSON.stringify(name) : 'nil'}`,
+          `${SERVICE} = ${JSON.stringify(service)} && ${VERSION} = ${name ? JSON.stringify(name) : 'nil'}${place}`,
         ),
         range,
       });

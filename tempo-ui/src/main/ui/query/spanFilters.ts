@@ -4,8 +4,14 @@ import { conditionsOf, narrowed, operandsOf, queryOf, splitExclusion, type Condi
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
-/** Requests are the entry spans of services, and the roots of traces unless they are calls. */
-export const REQUESTS = 'kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)';
+/** One span of each request to a service. */
+export const REQUESTS = 'span:requestOutcome != ""';
+export const REQUEST_FAILED: Condition = { field: 'span:requestOutcome', operator: '=', value: '"failed"' };
+
+/** The condition for the failed ones among some spans. A request also fails with a second server span below its own. */
+export function failedAmong(spans: string): Condition {
+  return spans.includes(REQUESTS) ? REQUEST_FAILED : { ...REQUEST_FAILED, field: 'span:outcome' };
+}
 
 /** The span filter of a query: the part before its metrics stage or hints. */
 export function selecting(query: string): string {

@@ -13,7 +13,7 @@ import { againstOf, isEarlierTime, latestFor, selectedRange, selectionFilter, ty
 import { selecting } from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
-import { change, show, type View } from '../../state/url';
+import { change, currentView, show, type View } from '../../state/url';
 import { slowestFilter } from './slowest';
 
 const BASELINES: Record<Against, string> = {
@@ -48,9 +48,9 @@ export function SideChoice({
   const against = againstOf(view);
   const { q, since, start, end } = view;
   const choose = (other: Against) => {
-    // A time that was selected is compared with another earlier time. A run has its own.
+    // A time that the user selected is compared with another earlier time. A run has its own, and the view may have an incident's.
     const keepsTime = [against, other].every((one) => isEarlierTime(one) && one !== 'run');
-    const { selstart, selend } = keepsTime ? view : WHOLE_TIME;
+    const { selstart, selend } = keepsTime ? currentView() : WHOLE_TIME;
     show({ p: 'changes', q, since, start, end, against: other, selstart, selend });
   };
   return (
@@ -171,7 +171,7 @@ function Selection({ view, range }: { view: View; range: Range }) {
 }
 
 function Versions({ view, releases }: { view: View; releases: Release[] }) {
-  const { service, version = '', previous = '' } = view;
+  const { service, environment, version = '', previous = '' } = view;
   if (!service || !(version || previous)) {
     return (
       <p class="selection">
@@ -180,12 +180,13 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
       </p>
     );
   }
-  const services = [...new Set([service, ...releases.map((one) => one.service)])];
+  const place = placeOf({ service, environment });
+  const places = [...new Set([place, ...releases.map(placeOf)])];
   const versions = [
     ...new Set([
       version,
       previous,
-      ...releases.filter((one) => one.service === service).flatMap((one) => [one.version, one.previous]),
+      ...releases.filter((one) => placeOf(one) === place).flatMap((one) => [one.version, one.previous]),
     ]),
   ];
   const choice = (name: 'version' | 'previous', label: string) => (
@@ -203,12 +204,12 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
     <p class="selection">
       <select
         aria-label="Service"
-        value={service}
+        value={place}
         onChange={({ currentTarget }) =>
-          change(parametersOf(releases.find((one) => one.service === currentTarget.value)))
+          change(parametersOf(releases.find((one) => placeOf(one) === currentTarget.value)))
         }
       >
-        {services.map((one) => (
+        {places.map((one) => (
           <option value={one}>{visible(one)}</option>
         ))}
       </select>
@@ -217,6 +218,11 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
   );
 }
 
+function placeOf({ service, environment }: Pick<Release, 'service' | 'environment'>): string {
+  return environment === undefined ? service : `${service} (${environment})`;
+}
+
 export function parametersOf(release: Release | undefined): View {
-  return release ? { service: release.service, version: release.version, previous: release.previous } : {};
+  const { service, environment, version, previous } = release ?? {};
+  return release ? { service, environment, version, previous } : {};
 }

@@ -52,6 +52,9 @@ export function Callers({
   return <ShareCard title="Requests" values={values} {...card} />;
 }
 
+/** The shares of fewer requests say little. */
+const FEW_OTHERS = 30;
+
 /** The operations, tenants, users, pods and versions of the requests with the errors of a group. */
 export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const { group } = impact;
@@ -68,6 +71,7 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
       {cards.length > 0 && (
         <p class="keys">
           <i class="selected" /> requests with this error <i class="others" /> others of the same operations
+          {impact.others.traces < FEW_OTHERS && ` (only ${count(impact.others.traces, 'request')})`}
         </p>
       )}
       <div class="differences">

@@ -10,9 +10,10 @@ import { DownloadCsv } from '../../parts/DownloadCsv';
 import { about, amount, count, duration, failedText } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
-import { FAILED, narrowed, type Condition } from '../../query/conditions';
+import { narrowed, type Condition } from '../../query/conditions';
+
 import { durationLiteral } from '../../query/selection';
-import { selecting } from '../../query/spanFilters';
+import { failedAmong, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
 import { change, linkChoosing, linkTo, type View } from '../../state/url';
@@ -201,7 +202,7 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
       <td>
         {group.failed > 0 ? (
           link(
-            counted && { ...times(view), q: narrowed(counted, FAILED) },
+            counted && { ...times(view), q: narrowed(counted, failedAmong(counted)) },
             `Show traces with ${count(group.failed, 'error')}`,
             failed,
             'wrongs',

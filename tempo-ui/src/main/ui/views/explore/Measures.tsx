@@ -9,8 +9,8 @@ import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { Loading, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { FAILED, FULL_SERVICE, narrowed } from '../../query/conditions';
-import { alsoWith, fittedAnswer, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
+import { FULL_SERVICE, narrowed } from '../../query/conditions';
+import { alsoWith, failedAmong, fittedAnswer, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkChoosing, linkTo, type View } from '../../state/url';
@@ -84,7 +84,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       if (view.by || !value?.failed || (!isPointedAt && (await isBusy()))) {
         return undefined;
       }
-      const failures = `${narrowed(value.spans, FAILED)} | rate() with (${joinHint(value.spans)})`;
+      const failures = `${narrowed(value.spans, failedAmong(value.spans))} | rate() with (${joinHint(value.spans)})`;
       const { series } = await seriesOf(failures, value.range, signal);
       return { spans: value.spans, exemplars: series?.[0]?.exemplars };
     },
@@ -147,7 +147,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
                 {...marks}
                 bad
                 totals={total(
-                  narrowed(value.spans, FAILED),
+                  narrowed(value.spans, failedAmong(value.spans)),
                   `${value.failed.toLocaleString('en')} in all · ${amount(value.failed / Math.max(1, value.all), 'share')}`,
                 )}
               />

@@ -12,7 +12,7 @@ import {
   testsSingleSpans,
   type Condition,
 } from '../../query/conditions';
-import { alsoWith } from '../../query/spanFilters';
+import { alsoWith, failedAmong, REQUEST_FAILED } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { reportNote } from '../../state/work';
 import { changeIn, type Change, type Step } from './trend';
@@ -83,7 +83,7 @@ export async function groupsOf(
   const joins = joinHint(spans);
   const hints = sample ? `${joins}, ${SMALL_SCAN}` : joins;
   const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
-  const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
+  const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, failedAmong(spans).field])]].map(
     (list) => `by (${list.join(', ')})`,
   );
   const found = new Map<string, Group>();
@@ -119,7 +119,7 @@ export async function groupsOf(
   if (countsFirst) {
     let counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo} with (${hints})`, range, signal);
     if (sample && (sample.hasFailures || counts.some(isFailed))) {
-      const failing = `${narrowed(spans, FAILED)} | count_over_time() ${byOutcomeToo} with (${joins})`;
+      const failing = `${narrowed(spans, failedAmong(spans))} | count_over_time() ${byOutcomeToo} with (${joins})`;
       counts = [...counts.filter((series) => !isFailed(series)), ...(await valuesOf(failing, range, signal))];
     }
     counts.forEach((series) => addCount(series, Math.round(Number(series.value ?? 0))));
@@ -224,7 +224,7 @@ function withShortNames(groups: Group[], by: string): Group[] {
 }
 
 export function isFailed(series: Series): boolean {
-  return labelOf(series, FAILED.field) === 'failed';
+  return (labelOf(series, REQUEST_FAILED.field) ?? labelOf(series, FAILED.field)) === 'failed';
 }
 
 function valueOf(series: Series, field: string): { text?: string; condition?: Condition } {

@@ -1,6 +1,6 @@
 import { spansIn, type Series } from '../../api/metrics';
 import { seriesOf } from '../../api/traffic';
-import { FAILED } from '../../query/conditions';
+import { failedAmong } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { isFailed, joinHint } from './groups';
 
@@ -24,7 +24,7 @@ export async function totalsOf(
   range: Range,
   signal: AbortSignal,
 ): Promise<Totals> {
-  const query = `${spans} | rate() by (${FAILED.field}) with (exemplars=false, ${joinHint(spans)})`;
+  const query = `${spans} | rate() by (${failedAmong(spans).field}) with (exemplars=false, ${joinHint(spans)})`;
   const series = rates ?? (await seriesOf(query, range, signal)).series ?? [];
   const [rate, failing] = [sumOf(series, () => true), sumOf(series, isFailed)];
   return { rate, failing, all: spansIn(rate, range), failed: spansIn(failing, range) };

@@ -43,6 +43,10 @@ async function incidentWithId(id: string, filter: string, signal: AbortSignal): 
   }
 }
 
+function causeOf(id: string): string | undefined {
+  return id.split('-').at(-1);
+}
+
 function isWatched({ ongoing, endUnixMs }: Incident): boolean {
   return ongoing || Date.now() - endUnixMs < WATCHED_MILLIS;
 }
@@ -99,6 +103,9 @@ export function IncidentPage({ view }: { view: View }) {
         <DownloadReport incident={incident} range={range} warnings={value.warnings} />
       </header>
       {failure !== undefined && <Problem failure={failure} part={`Not refreshed since ${time(updatedAt!)}`} />}
+      {causeOf(incident.id) !== causeOf(view.incident!) && (
+        <p class="hint successor">The incident of your link has become a part of this one.</p>
+      )}
       <Warnings texts={value.warnings} />
       <Figure incident={incident} />
       <RootCause incident={incident} range={range} />
@@ -161,9 +168,9 @@ function Recurrence({ incident, view }: { incident: Incident; view: View }) {
     [incident],
     { inBackground: true },
   );
-  const causeOf = ({ id }: Incident) => id.split('-').at(-1);
+  
   const latest = value?.incidents.find(
-    (one) => causeOf(one) === causeOf(incident) && one.startUnixMs > incident.endUnixMs,
+    (one) => causeOf(one.id) === causeOf(incident.id) && one.startUnixMs > incident.endUnixMs,
   );
   return latest ? (
     <p class="recurrence">

@@ -103,9 +103,9 @@ final class PageCheck {
         String query = parameters.getOrDefault("q", "");
         filter = opened;
         if (path.equals("/api/metrics/query_range")
-                && query.matches(".*kind = consumer.*\\| rate\\(\\) .*")
+                && query.matches(".*span:requestOutcome != .*\\| rate\\(\\) .*")
                 // These count only the failures, or only the largest groups.
-                && !query.matches(".*span:(outcome|operation) = .*")) {
+                && !query.matches(".*span:(requestOutcome|operation) =  .*")) {
             checkEntries(answer);
         }
         if (query.matches("(\\{\\s*})?")) {

@@ -33,7 +33,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     static final long MAX_TRACES = 1_000_000;
 
     private static final String ENTRY_SPANS =
-            "(kind = server || kind = consumer || (nestedSetParent < 0 && kind != client))";
+            "(span:requestOutcome != \"\")";
     private static final String RELEASES =
             "{ resource.service.version != nil } | count_over_time() by (resource.service.name,"
                     + " resource.service.version) with (exemplars=false, sample=true)";

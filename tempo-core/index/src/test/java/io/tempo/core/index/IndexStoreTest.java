@@ -143,7 +143,8 @@ final class IndexStoreTest {
         "hides-log-records.1, false",
         "hides-log-records.1 naming-rules.1, false",
         "hides-log-records.1 naming-rules.1 naming-rules.2, false",
-        "hides-log-records.1 naming-rules.1 naming-rules.2 naming-rules.3, true"
+        "hides-log-records.1 naming-rules.1 naming-rules.2 naming-rules.3, false",
+        "hides-log-records.1 naming-rules.3 naming-rules.4, true"
     })
     void anIndexWithoutTheCurrentMarkerServesOnlyLookupsUntilItIsRebuilt(
             String markers, boolean isCurrent) throws IOException {
@@ -157,7 +158,7 @@ final class IndexStoreTest {
                                 "rows.1",
                                 "row-sums.2",
                                 "route-series.1",
-                                "rollup.directories.2",
+                                "rollup.directories.3",
                                 "flat.1"))
                 .allMatch(part -> (file.pageCount(part) > 0) == isCurrent);
         assertThat(matching(stored, "{ span.id = `1-7` }")).containsExactly(0);

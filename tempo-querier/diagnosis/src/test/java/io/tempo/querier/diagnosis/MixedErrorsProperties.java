@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multiset;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport.Finding;
@@ -18,6 +20,7 @@ import io.tempo.querier.diagnosis.incident.FaultState;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
+import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -71,6 +74,52 @@ class MixedErrorsProperties {
         assertThat(findings(RANGE, RETRIES_FROM - 1, "{ status = error }", ""))
                 .extracting(Finding::usual)
                 .containsExactly(false);
+    }
+
+    /**
+     * Production's database is slow, then times out, and then refuses connections. {@code shop} has
+     * two server spans, {@code admin} makes a fiftieth of the calls, and staging stays healthy or
+     * has the same outage.
+     */
+    @Property(tries = 3, shrinking = ShrinkingMode.OFF)
+    void anOutageInPhasesIsOneIncidentOfItsEnvironment(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        int slow = 600 + random.nextInt(60);
+        int timesOut = slow + random.nextInt(2) * random.nextInt(90, 300);
+        int refuses = timesOut + random.nextInt(70, 200);
+        int over = refuses + random.nextInt(70, 300);
+        int end = over + 300;
+        List<String> affected = random.nextBoolean() ? List.of("prod") : List.of("prod", "staging");
+        Multiset<String> failures = HashMultiset.create();
+        Multiset<String> requests = HashMultiset.create();
+        source = new SpanSource();
+        for (int second = 0; second < end; second++) {
+            for (String environment : List.of("prod", "prod", "staging")) {
+                int time = affected.contains(environment) && second < over ? second : 0;
+                String error = time >= refuses ? "connection refused" : time >= timesOut ? "i/o timeout" : "";
+                double millis = time >= refuses ? 1 : time >= timesOut ? 2000 : time >= slow ? 900 : 5;
+                String service = random.nextInt(50) == 0 ? "admin" : "shop";
+                Call query = client(service, millis).with("db.system", "redis").failing(error).inEnvironment(environment);
+                Call request = server(service, 5, query).failing(error.isEmpty() ? "" : "500").inEnvironment(environment);
+                source.add(START + second, 1, service.equals("shop") ? server(service, 1, request).inEnvironment(environment) : request);
+                requests.add(service);
+                failures.add(environment, error.isEmpty() ? 0 : 1);
+                failures.add(service, error.isEmpty() ? 0 : 1);
+            }
+        }
+        source.inBlocks(_ -> 0);
+
+        List<Incident> incidents = source.ask(session -> Incidents.find(session, range("", 0, end - 1), Set.of())).incidents();
+
+        assertThat(incidents)
+                .as("%s", incidents.stream().map(one -> one.id() + " " + one.description().text()).toList())
+                .extracting(Incident::environment, Incident::severity, one -> one.impact().requests())
+                .containsExactlyInAnyOrderElementsOf(affected.stream().map(one -> tuple(one, Severity.CRITICAL, (long) failures.count(one))).toList());
+        assertThat(incidents).allMatch(one -> one.impact().before() == 0 && one.impact().inside() > 0.95);
+        assertThat(source.map(range("", 0, end - 1)).nodes())
+                .filteredOn(node -> node.name().equals("shop"))
+                .extracting(ServiceMap.Node::requests, ServiceMap.Node::failed)
+                .containsExactly(tuple((long) requests.count("shop"), (long) failures.count("shop")));
     }
 
     @Example

@@ -57,6 +57,10 @@ final class AttributePlanCodec {
                     out.writeStringNoTag(one.shownService());
                 }
             }
+            // At the end, where a replica of 0.13 ignores them.
+            for (Calls one : plan.calls) {
+                out.writeStringNoTag(one.bad().scope());
+            }
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -80,7 +84,7 @@ final class AttributePlanCodec {
                 calls.add(
                         new Calls(
                                 readCount(in, ReadBudget.FINDINGS_WITH_ATTRIBUTES - 1),
-                                new BadCalls(readOperation(in), in.readSInt64()),
+                                new BadCalls(readOperation(in), in.readSInt64(), ""),
                                 new ChangeReport.Example(
                                         TraceId.fromHex(in.readString()).toHex(),
                                         HexFormat.of().toHexDigits(in.readFixed64()))));
@@ -95,6 +99,10 @@ final class AttributePlanCodec {
                 }
                 allowed -= operations.size();
                 groups.add(new Group(entry, operations));
+            }
+            for (int i = 0; i < calls.size() && !in.isAtEnd(); i++) {
+                Calls one = calls.get(i);
+                calls.set(i, new Calls(one.finding(), one.bad().within(in.readString()), one.example()));
             }
             return new AttributePlan(calls, groups);
         } catch (IOException e) {

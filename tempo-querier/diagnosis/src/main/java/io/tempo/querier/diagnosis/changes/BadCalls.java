@@ -28,8 +28,10 @@ import java.util.stream.LongStream;
  *
  * @param limitMicros the duration above which a call is bad. If it is negative, the calls with an
  *     error are the bad ones
+ * @param scope a TraceQL search whose spans include the calls that are meant, such as those of one
+ *     route to one host; "" for all calls of the operation
  */
-public record BadCalls(Operation operation, long limitMicros) {
+public record BadCalls(Operation operation, long limitMicros, String scope) {
 
     private static final int MAX_FIELDS = 2;
 
@@ -41,13 +43,17 @@ public record BadCalls(Operation operation, long limitMicros) {
      * service.
      */
     public static BadCalls failed(String service, String operation) {
-        return new BadCalls(new Operation(service, operation), -1);
+        return new BadCalls(new Operation(service, operation), -1, "");
     }
 
     /** Selects the calls of an operation that take longer than {@code millis} milliseconds. */
     public static BadCalls slowerThan(String service, String operation, double millis) {
         return new BadCalls(
-                new Operation(service, operation), Math.round(1000 * Math.max(0, millis)));
+                new Operation(service, operation), Math.round(1000 * Math.max(0, millis)), "");
+    }
+
+    BadCalls within(String search) {
+        return new BadCalls(operation, limitMicros, search);
     }
 
     boolean areFailures() {
@@ -94,12 +100,12 @@ public record BadCalls(Operation operation, long limitMicros) {
         }
         AttributeSampler all = AttributeSampler.ofSpans(filteredTraces.everything()).stable();
         AttributeSampler.Picked calls = all.withAny(List.of(operation), ReadBudget.BAD_CALL_TRACES);
-        DiagnosisFilter time = filteredTraces.filter().everything();
+        DiagnosisFilter time = filteredTraces.filter().withQuery(scope);
         if (!areFailures()) {
             // One search reads the pages once, and its cached result serves any limit.
             List<WeightedTrace> both =
                     calls.search(
-                            time.spans("{ " + all() + " }", paths.select()),
+                            time.keptSpans("{ " + all() + " }", paths.select()),
                             ReadBudget.CALLS_PER_TRACE);
             if (both.stream()
                     .flatMap(one -> one.trace().spanSets().stream())
@@ -118,8 +124,8 @@ public record BadCalls(Operation operation, long limitMicros) {
                         : calls;
         return distinctive(
                 paths,
-                hit.search(time.spans("{ " + bad() + " }", paths.select()), 1),
-                calls.search(time.spans("{ " + others() + " }", paths.select()), 1));
+                hit.search(time.keptSpans("{ " + bad() + " }", paths.select()), 1),
+                calls.search(time.keptSpans("{ " + others() + " }", paths.select()), 1));
     }
 
     /** Returns the traces with a call that passes a test, each with only the first such call. */

@@ -11,6 +11,7 @@ import com.google.common.collect.Multimaps;
 
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.core.names.OperationNamer;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
@@ -176,7 +177,7 @@ public final class Changes {
         tree = new CallTree(now, before);
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
-            differences.addAll(Differences.in(tree, sides, ofRuns));
+            differences.addAll(LostContext.marked(Differences.in(tree, sides, ofRuns), sides));
         }
         if (!ofRuns && current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));
@@ -263,10 +264,24 @@ public final class Changes {
             Optional<AffectedCalls> affected = AffectedCalls.of(sides.session(), first);
             Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
             if (affected.isPresent() && example.isPresent()) {
-                examined.add(new AttributePlan.Calls(i, affected.get().calls(), example.get()));
+                examined.add(new AttributePlan.Calls(i, affected.get().calls().within(scopeOf(first)), example.get()));
             }
         }
         return examined;
+    }
+
+    /** Other routes, and calls to other hosts, have operations of the same name, such as "POST". */
+    private String scopeOf(Difference difference) {
+        String roots =
+                difference.nodes().stream()
+                        .flatMap(node -> node.members().stream())
+                        .sorted(Comparator.comparingDouble(node -> -node.totalRequests(CURRENT)))
+                        .map(node -> node.root().operation())
+                        .distinct()
+                        .limit(ReadBudget.ATTRIBUTE_OPERATIONS)
+                        .map(root -> OperationNamer.condition(root.service(), root.name()))
+                        .collect(joining(") || (", "{ (", ") }"));
+        return "(" + tree.queryOf(difference.operation()) + ") && " + roots;
     }
 
     private List<AttributePlan.Group> groupsOf(List<ChangeReport.Finding> findings) {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A {@link Fault} with its start and end, and the time series in which it was found. Times are Unix
@@ -24,7 +25,7 @@ import java.util.stream.IntStream;
  * @param end the first second after the fault's last time step; if it is ongoing, the end of the
  *     queried time range
  */
-record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
+record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing, long rangeEnd) {
 
     /**
      * If no later requests show that an anomaly is over, it counts as ongoing for this many time
@@ -75,10 +76,13 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         .filter(Anomaly::isHarmful)
                         .flatMapToInt(one -> IntStream.of(one.from(), one.to()))
                         .summaryStatistics();
-        long start = grid.second(steps.getMin());
-        long last = grid.second(steps.getMax());
-        long uncertain = (long) (UNCERTAIN_STEPS + worst.period().slack()) * grid.stepSeconds();
-        boolean isOngoing = !worst.isOver() && last + uncertain > rangeEnd;
+        int from = steps.getMin();
+        int to = steps.getMax();
+        // A fault covers its first and last step only in part, too little to stand out there.
+        TimeSeries strays = newFailures(fault, series, from - 1);
+        long start = grid.second(strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1) ? from - 1 : from);
+        long last = grid.second(strays.stored(to, to + 1) > 0 && !grid.isCoarse(to) ? to + 1 : to);
+        boolean isOngoing = fault.phases().stream().anyMatch(phase -> goesOn(phase, grid, rangeEnd));
         long end = isOngoing ? Math.max(start + 1, rangeEnd) : last;
         boolean isOutage =
                 worst instanceof ErrorAnomaly errors
@@ -86,8 +90,39 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         && errors.inside().value() >= MOST;
         // After a day, a change is the new baseline.
         return end - start >= TimeGrid.DAY_SECONDS && !isOutage
-                ? new DetectedIncident(fault, series, start, start + TimeGrid.DAY_SECONDS, false)
-                : new DetectedIncident(fault, series, start, end, isOngoing);
+                ? new DetectedIncident(fault, series, start, start + TimeGrid.DAY_SECONDS, false, rangeEnd)
+                : new DetectedIncident(fault, series, start, end, isOngoing, rangeEnd);
+    }
+
+    /** Adds up a fault's failures, and those of its dependency, that the minutes before lack. */
+    private static TimeSeries newFailures(Fault fault, SeriesSet series, int step) {
+        Anomaly worst = fault.worst();
+        String peer = worst.subject().peer();
+        return series.sum(
+                series.keysOf(
+                        worst.subject().service(),
+                        key ->
+                                worst.kind() == Anomaly.Kind.FAILURES
+                                        && key.kind() == SeriesKey.Kind.FAILURES
+                                        && (worst.keys().contains(key) || (!peer.isEmpty() && key.peer().equals(peer)))
+                                        && series.of(key).stored(step - TimeGrid.SLICE, step) == 0));
+    }
+
+    private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
+        int last = phase.main().filter(Anomaly::isHarmful).mapToInt(Anomaly::to).max().orElseThrow();
+        long uncertain = (long) (UNCERTAIN_STEPS + phase.worst().period().slack()) * grid.stepSeconds();
+        return !phase.worst().isOver() && grid.second(last) + uncertain > rangeEnd;
+    }
+
+    /** Returns the incidents that the phases of an outage would be; otherwise only this one. */
+    List<DetectedIncident> phases() {
+        return fault.phases().size() == 1 ? List.of(this) : fault.phases().stream().map(phase -> of(phase, series, rangeEnd)).toList();
+    }
+
+    /** Returns the incident of some of the {@link #phases}, which the first of them leads. */
+    DetectedIncident withPhases(Stream<DetectedIncident> phases) {
+        List<Fault> faults = phases.map(DetectedIncident::fault).distinct().toList();
+        return faults.equals(fault.phases()) ? this : of(Fault.of(faults), series, rangeEnd);
     }
 
     Anomaly.Kind kind() {
@@ -177,6 +212,15 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return id().cause().equals(id.cause()) || idIn("").cause().equals(id.cause());
     }
 
+    /**
+     * Returns whether an ID may be that of an incident which is now a part of this one: a phase, or
+     * an anomaly that was listed before a worse one explained it.
+     */
+    boolean succeeds(IncidentId id) {
+        return Stream.concat(fault.phases().stream(), fault.anomalies().stream().map(fault::alone))
+                .anyMatch(part -> new DetectedIncident(part, series, start, end, isOngoing, rangeEnd).hasCauseOf(id));
+    }
+
     private IncidentId idIn(String environment) {
         String cause = fault.suspect(kind()).name() + " " + symptom();
         return IncidentId.of(
@@ -220,7 +264,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
 
     /** Returns whether the incident may continue beyond the time that was read. */
     boolean isCutOff() {
-        return isOngoing && fault.worst().to() + UNCERTAIN_STEPS >= series.grid().steps();
+        return isOngoing && fault.phases().stream().anyMatch(one -> one.worst().to() + UNCERTAIN_STEPS >= series.grid().steps());
     }
 
     /**
@@ -228,20 +272,24 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
      * traffic since.
      */
     boolean hasRecovered() {
-        Anomaly worst = fault.worst();
+        return !isOngoing && fault.phases().stream().map(Fault::worst).allMatch(this::hasEnded);
+    }
+
+    private boolean hasEnded(Anomaly worst) {
         SeriesKey subject = worst.subject();
         TimeSeries requests =
                 switch (worst) {
                     case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
                     case SilenceAnomaly _ -> series.sum(worst.keys());
                 };
-        return !isOngoing
-                && (worst.isOver()
-                        || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS);
+        return worst.isOver() || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS;
     }
 
     /** Returns whether this incident has the culprit of an earlier one, and soon follows it. */
     boolean repeats(DetectedIncident earlier) {
+        if (fault.phases().size() > 1) {
+            return phases().stream().anyMatch(phase -> phase.repeats(earlier));
+        }
         return start <= earlier.end + Incidents.RECURRENCE.toSeconds()
                 && kind() == earlier.kind()
                 && fault.affectsUsers(fault.worst())

@@ -70,6 +70,11 @@ final class ErrorAssignment {
         return claims.areUncertain(claimed, rated.rivals());
     }
 
+    /** See {@link ErrorClaims#failuresInSeries}. */
+    double failuresInSeries(Anomaly anomaly) {
+        return claims.failuresInSeries(anomaly);
+    }
+
     String queryOf(List<String> groupIds) {
         return groups.queryOf(groupIds);
     }

@@ -329,6 +329,12 @@ final class ErrorClaims {
                                 - inTime(rates.of(service, error)));
     }
 
+    /** Returns how many requests the series count as failed by an anomaly's errors, in any route. */
+    double failuresInSeries(Anomaly anomaly) {
+        Set<String> errors = anomaly.keys().stream().map(SeriesKey::error).collect(Collectors.toSet());
+        return inTime(incident.series().sum(incident.series().keysOf(anomaly.subject().service(), key -> key.kind() == SeriesKey.Kind.FAILURES && errors.contains(key.error()))));
+    }
+
     private double inTime(TimeSeries errors) {
         TimeGrid grid = incident.series().grid();
         return errors.between(grid.stepOf(time.startSeconds()), grid.stepOf(time.endSeconds()) + 1)

@@ -3,15 +3,18 @@ package io.tempo.querier.diagnosis.incident;
 import com.google.common.collect.Iterables;
 
 import io.tempo.core.tasks.Checkpoint;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -80,8 +83,40 @@ final class ErrorDescriber {
                                 .orElseGet(() -> wording.errors(cause, first, message)),
                         harmOf(own, affected, cause),
                         new IncidentReport.Cause(first.id(), first.exceptionType(), message, ids),
-                        spansOf(first, assignment().queryOf(ids), cause, withAttributes),
+                        spansOf(first, affectedQuery(ids, shown, cause), cause, withAttributes),
                         affected));
+    }
+
+    /** Leaves out the requests that handled the error, as the incident's count does. */
+    private String affectedQuery(List<String> ids, List<ErrorReport.Group> shown, ErrorAnomaly cause) throws InterruptedException {
+        DiagnosisFilter spans = filteredTraces.filter().withQuery(assignment().queryOf(ids));
+        return failedOf(shown, cause) > 0 && areHandled(shown) ? spans.keptSpans("{ trace:outcome = \"failed\" }", "").query() : spans.query();
+    }
+
+    private static boolean areHandled(List<ErrorReport.Group> groups) {
+        return groups.stream().anyMatch(one -> one.failed() < one.requests());
+    }
+
+    /**
+     * Returns an estimate of an anomaly's error rate if its series may be wrong. They judge each
+     * fragment of a trace alone, so a callee's error counts as a failure even if its caller, in
+     * another block, retried with success. One attempt of each such request is taken off.
+     */
+    OptionalDouble estimatedRate(ErrorAnomaly measured, boolean isUnfiltered) throws InterruptedException {
+        List<ErrorReport.Group> groups = assignment().groupsOf(measured);
+        if (!measured.fails() || !areHandled(groups)) {
+            return OptionalDouble.empty();
+        }
+        Share share = measured.inside();
+        if (!isUnfiltered || groups.stream().anyMatch(ErrorReport.Group::estimated)) {
+            return OptionalDouble.of(share.errorRate());
+        }
+        double inFragments = assignment().failuresInSeries(measured);
+        double handled = inFragments - (double) groups.stream().mapToLong(ErrorReport.Group::failed).sum();
+        // A request at either end of the time may count in only one of the two.
+        return handled > 2
+                ? OptionalDouble.of(Math.clamp((share.bad().calls() - handled / inFragments * share.bad().requests()) / share.all().requests(), 0, 1))
+                : OptionalDouble.empty();
     }
 
     /**

@@ -57,10 +57,34 @@ final class Fault {
      */
     private final List<Anomaly> anomalies = new ArrayList<>();
 
+    /** The faults that were merged into this one, the leading one first; else only itself. */
+    private List<Fault> phases = List.of(this);
+
     private Fault(CallGraph graph, List<Anomaly> detected, Anomaly first) {
         this.graph = graph;
         this.detected = detected;
         anomalies.add(first);
+    }
+
+    /** Merges the phases of one outage. The first gives the fault its kind and its title. */
+    static Fault of(List<Fault> phases) {
+        Fault first = phases.getFirst();
+        if (phases.size() == 1) {
+            return first;
+        }
+        Fault merged = first.alone(first.worst());
+        phases.stream().flatMap(one -> one.anomalies.stream()).skip(1).forEach(merged.anomalies::add);
+        merged.phases = List.copyOf(phases);
+        return merged;
+    }
+
+    /** Returns the fault that an anomaly would be by itself. */
+    Fault alone(Anomaly anomaly) {
+        return new Fault(graph, detected, anomaly);
+    }
+
+    List<Fault> phases() {
+        return phases;
     }
 
     /**
@@ -99,7 +123,7 @@ final class Fault {
                 faults.remove(fault);
             }
         }
-        return faults;
+        return Outages.merge(faults);
     }
 
     private static Optional<Fault> explaining(Anomaly anomaly, List<Fault> faults) {
@@ -221,6 +245,10 @@ final class Fault {
                 && !next.isOver()) {
             return false;
         }
+        // No fault of the application explains why a service that answers sends no spans.
+        if (next instanceof SilenceAnomaly unexported && unexported.isAnswering() && !(worst instanceof SilenceAnomaly)) {
+            return false;
+        }
         if (worst.kind() == Anomaly.Kind.BLACKOUT) {
             return next.kind() == Anomaly.Kind.SILENCE && worst.coincidesWith(next);
         }
@@ -321,9 +349,12 @@ final class Fault {
 
     /**
      * Returns the worst anomaly, and the others of its kind that begin and end with it and have at
-     * least a tenth of its {@link Anomaly#harm}.
+     * least a tenth of its {@link Anomaly#harm}; for each phase.
      */
     Stream<Anomaly> main() {
+        if (phases.size() > 1) {
+            return phases.stream().flatMap(Fault::main);
+        }
         return anomalies.stream()
                 .filter(one ->
                         one.kind() == worst().kind()

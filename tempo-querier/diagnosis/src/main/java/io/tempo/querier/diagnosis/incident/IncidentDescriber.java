@@ -14,9 +14,11 @@ import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
@@ -56,8 +58,12 @@ final class IncidentDescriber {
         errors = new ErrorDescriber(rated, filteredTraces, latest, wording);
     }
 
-    /** Returns the described incident; empty if it affected none of the queried traces. */
-    Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
+    /**
+     * Returns the described incident; empty if it affected none of the queried traces.
+     *
+     * @param isUnfiltered whether these are all traces of its environment
+     */
+    Optional<Incident> incident(IncidentReport.Comparison compared, boolean isUnfiltered) throws InterruptedException {
         boolean withAttributes = details.contains(Detail.ATTRIBUTES);
         UnaryOperator<String> messages =
                 details.contains(Detail.MASKED_MESSAGE)
@@ -74,12 +80,13 @@ final class IncidentDescriber {
                 };
         return findings.isEmpty()
                 ? Optional.empty()
-                : Optional.of(incident(findings.get(), compared));
+                : Optional.of(incident(findings.get(), compared, isUnfiltered));
     }
 
-    private Incident incident(Findings found, IncidentReport.Comparison compared)
+    private Incident incident(Findings found, IncidentReport.Comparison compared, boolean isUnfiltered)
             throws InterruptedException {
-        IncidentText.Figure figure = wording.figure(found.measured());
+        OptionalDouble estimate = found.measured() instanceof ErrorAnomaly measured ? errors.estimatedRate(measured, isUnfiltered) : OptionalDouble.empty();
+        IncidentText.Figure figure = estimate.isPresent() ? wording.errorRate((ErrorAnomaly) found.measured(), estimate) : wording.figure(found.measured());
         String environment = detected.series().environment().orElse("");
         String title = IncidentText.inEnvironment(environment, found.title());
         Findings.Spans spans = found.spans();
@@ -101,7 +108,7 @@ final class IncidentDescriber {
                         ReportNumbers.rounded(figure.before()),
                         ReportNumbers.rounded(figure.inside()),
                         requests.count(),
-                        requests.isEstimate(),
+                        requests.isEstimate() || estimate.isPresent(),
                         requests.routes().stream().limit(MAX_ROUTES).toList()),
                 found.error(),
                 spans.shared(),
@@ -111,7 +118,7 @@ final class IncidentDescriber {
                 detected.inEnvironment(spans.affectedQuery()),
                 spans.example(),
                 compared,
-                details.contains(Detail.CHART) ? IncidentChart.of(rated, found.measured()) : null);
+                details.contains(Detail.CHART) ? IncidentChart.of(rated, found.measured(), estimate.isPresent()) : null);
     }
 
     /** Makes the times more precise than a step, from the first and last affected request. */
@@ -150,14 +157,20 @@ final class IncidentDescriber {
     }
 
     /**
-     * Describes the consequences of the fault: a route that is even slower than the incident's own
+     * Describes the consequences of the fault: its other phases, a route that is even slower than the incident's own
      * number says, and the worst anomaly of each other service or dependency, unless it only
      * repeats the cause or its figure, or is an error that whole traces do not confirm.
      */
     private List<String> consequences(Anomaly cause, Anomaly measured) throws InterruptedException {
         List<String> lines = new ArrayList<>();
+        for (DetectedIncident phase : detected.phases().stream().skip(1).sorted(Comparator.comparingLong(DetectedIncident::start)).toList()) {
+            Anomaly own = phase.cause();
+            if (lines.size() < MAX_CONSEQUENCES && !own.equals(cause) && (!(own instanceof ErrorAnomaly) || errors.isConfirmed(own))) {
+                lines.add(wording.phase(phase.fault().inOneRoute(own, Anomaly.class)));
+            }
+        }
         if (measured instanceof DelayAnomaly delay) {
-            fault.slowerThan(delay).map(wording::slowerRoute).ifPresent(lines::add);
+            fault.slowerThan(delay).filter(_ -> lines.size() < MAX_CONSEQUENCES).map(wording::slowerRoute).ifPresent(lines::add);
         }
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())

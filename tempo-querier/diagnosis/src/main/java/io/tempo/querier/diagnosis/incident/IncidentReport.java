@@ -111,13 +111,13 @@ public record IncidentReport(
      * @param inside the same number during the incident
      * @param requests the requests that failed, or else had the error or were slow; if traffic
      *     stopped, the requests that still arrived
-     * @param estimated whether {@code requests} is an estimate
+     * @param estimated whether {@code requests} or {@code inside} is an estimate. The texts of the
+     *     {@link Description} say "about" before it
      * @param routes the root operations of these requests, the most frequent first
      */
     public record Impact(
             double before,
-            double inside,
-            long requests,
+            double inside,  long requests,
             boolean estimated,
             List<ErrorReport.Root> routes) {}
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,6 +45,9 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * system and the database.
      */
     private static final Pattern DATABASE = Pattern.compile("(\\S+) [^ /]+/(\\D.*)");
+
+    private static final Pattern CALLEE_IN_MESSAGE =
+            Pattern.compile("^(?:((?:\\S+: )?(?:HTTP|gRPC) \\w+) from \\S+|call to .+ failed)$");
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
@@ -119,9 +123,12 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     String errors(Anomaly cause, ErrorReport.Group group, String message) {
         CallGraph.Node suspect = graph.suspectOf(cause.subject());
         String name = nameOf(suspect);
-        String with = message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
-        if (!suspect.equals(CallGraph.service(cause.subject().service()))) {
-            if (REFUSED.matcher(textOf(group)).find()) {
+        boolean blamesCallee = !suspect.equals(CallGraph.service(cause.subject().service()));
+        // The message of an error that has only a code names the callee, as the title does.
+        String text = blamesCallee ? CALLEE_IN_MESSAGE.matcher(message).replaceFirst("$1") : message;
+        String with = text.isBlank() ? "" : " with “" + cut(text, MAX_MESSAGE) + "”";
+        if (blamesCallee) {
+ if (REFUSED.matcher(textOf(group)).find()) {
                 return name + " refuses connections";
             }
             if (NOT_FOUND.matcher(textOf(group)).find()) {
@@ -196,6 +203,9 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                     + " messages"
                     + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
         }
+        if (silence.isAnswering()) {
+            return ownerOf(silence) + (isOngoing ? " answers, but sends " : " answered, but sent ") + (isTotal ? "no" : "hardly any") + " spans";
+        }
         String subject = silence.isBlackout() ? "Every service" : ownerOf(silence);
         return subject
                 + (isOngoing ? " has sent " : " sent ")
@@ -232,8 +242,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
             return shown(producer) + " sent " + ReportNumbers.count(total, "message");
         }
         double missing = silences.stream().mapToDouble(one -> one.missingBefore(end)).sum();
-        return "about %s are missing"
-                .formatted(
+        return (silence.isAnswering() ? "the spans of " : "") + "about %s are missing".formatted(
                         ReportNumbers.count(
                                 new Count(missing, missing).rounded(),
                                 silence.subject().kind() != SeriesKey.Kind.REQUESTS
@@ -268,20 +277,20 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     Figure figure(Anomaly anomaly) {
         return switch (anomaly) {
-            case ErrorAnomaly errors -> errorRate(errors);
+            case ErrorAnomaly errors -> errorRate(errors, OptionalDouble.empty());
             case DelayAnomaly delay -> delay.hasMoreCalls() ? calls(delay) : duration(delay);
             case SilenceAnomaly silence -> requestRate(silence);
         };
     }
 
-    private Figure errorRate(ErrorAnomaly errors) {
+    /** Returns the figure of errors, with an estimate in place of their rate if there is one. */
+    Figure errorRate(ErrorAnomaly errors, OptionalDouble estimate) {
+ double inside = estimate.orElse(errors.inside().errorRate());
         String route = errors.subject().route();
         double before = errors.hasBaseline() ? errors.before().errorRate() : 0;
         return new Figure(
-                before,
-                errors.inside().errorRate(),
-                (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
-                        + ReportNumbers.percent(errors.inside().errorRate())
+                before, inside, (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
+                        + (estimate.isPresent() ? "about " : "") + ReportNumbers.percent(inside)
                         + " of "
                         + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
                         + ownerOf(errors));
@@ -321,9 +330,14 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                     case DelayAnomaly delay -> delay(delay, graph.suspectOf(delay.subject()));
                     case ErrorAnomaly errors ->
                             ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
-                    case SilenceAnomaly silence -> ownerOf(silence) + " gets less work";
+                    case SilenceAnomaly silence -> ownerOf(silence) + (silence.isAnswering() ? " answers, but sends no spans" : " gets less work");
                 };
         return what + ": " + figure(anomaly).text();
+    }
+
+    /** Describes in one line another phase of an outage than the one in its title. */
+    String phase(Anomaly anomaly) {
+        return "From " + TIME.format(Instant.ofEpochSecond(anomaly.period().startSecond())) + ", " + consequence(anomaly);
     }
 
     /**

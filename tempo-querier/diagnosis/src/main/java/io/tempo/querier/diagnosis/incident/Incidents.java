@@ -22,9 +22,11 @@ import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.SampleLimit;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -195,7 +197,8 @@ public final class Incidents {
 
     /**
      * Returns a report with the incident that has the given id, or an empty report. The start of an
-     * ongoing incident may still move, so the nearest incident with the same cause is taken.
+     * ongoing incident may still move, so the nearest incident with the same cause is taken,
+     * or else the one of which it has become a part.
      *
      * @param query the TraceQL search with which the incident was listed
      */
@@ -232,13 +235,13 @@ public final class Incidents {
             IncidentId id, ToLongFunction<DetectedIncident> movedSeconds)
             throws InterruptedException {
         return rated(one ->
-                        one.hasCauseOf(id)
-                                && one.start() - movedSeconds.applyAsLong(one) <= id.second()
-                                && id.second() <= one.end())
+                        one.start() - movedSeconds.applyAsLong(one) <= id.second()
+                                && id.second() <= one.end()
+                                && (one.hasCauseOf(id) || one.succeeds(id)))
                 .stream()
                 .min(
-                        Comparator.comparingLong(
-                                one -> Math.abs(one.detected().start() - id.second())));
+                        Comparator.comparing((RatedIncident one) -> !one.detected().hasCauseOf(id))
+                                .thenComparingLong(one -> Math.abs(one.detected().start() - id.second())));
     }
 
     /**
@@ -259,12 +262,12 @@ public final class Incidents {
         Map<RatedIncident, Optional<Incident>> incidents =
                 all.describe(wanted, Set.of(Detail.MASKED_MESSAGE));
         List<FaultState> states = new ArrayList<>();
-        for (RatedIncident one : found) {
+        for (RatedIncident one : Sets.union(new LinkedHashSet<>(found), incidents.keySet())) {
             Optional<Incident> incident = incidents.getOrDefault(one, Optional.empty());
             // Leave out those that whole traces do not confirm.
             if (incident.isPresent() || !incidents.containsKey(one)) {
                 String namespace =
-                        wanted.contains(one) ? AffectedNamespace.of(one.first(), session) : "";
+                        one.severity().isAtLeast(described) ? AffectedNamespace.of(one.first(), session) : "";
                 states.add(FaultState.of(one, namespace, incident));
             }
         }
@@ -476,10 +479,9 @@ public final class Incidents {
                         .toList();
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
-        for (RatedIncident one : limits.isLarge() ? chosen : simultaneousTogether(chosen)) {
-            if (!limits.allowsMore(jobsOfDescribing(), sampled)) {
-                break;
-            }
+        Deque<RatedIncident> open = new ArrayDeque<>(limits.isLarge() ? chosen : simultaneousTogether(chosen));
+        while (!open.isEmpty() && limits.allowsMore(jobsOfDescribing(), sampled)) {
+            RatedIncident one = open.pop();
             described.put(
                     one,
                     session.releasing(() ->
@@ -487,6 +489,12 @@ public final class Incidents {
                                     one,
                                     limitOf(one.detected(), chosen.size()),
                                     withAttributes.contains(one) ? details : others)));
+            List<DetectedIncident> phases = one.detected().phases();
+            if (described.get(one).isEmpty() && phases.size() > 1) {
+                // The other phases may be real, or concern the query, although the worst does not.
+                DetectedIncident rest = one.detected().withPhases(phases.stream().skip(1));
+                RatedIncident.of(List.of(rest), _ -> true, reader::historyBefore).forEach(open::push);
+            }
         }
         return described;
     }
@@ -533,16 +541,15 @@ public final class Incidents {
         Optional<Incident> incident =
                 new IncidentDescriber(
                                 rated, latest.reuse(fewestTracesOf(one, limit)), latest, details)
-                        .incident(times);
+                        .incident(times, filter.isEverything());
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
             return new IncidentDescriber(
                             rated,
                             latest.reuse(tracesOf(one, filter.everything(), limit)),
-                            latest,
-                            details)
-                    .incident(times);
+                            latest, details)
+                    .incident(times, true);
         }
         return incident;
     }

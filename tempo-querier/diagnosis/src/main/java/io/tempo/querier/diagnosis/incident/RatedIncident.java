@@ -3,9 +3,13 @@ package io.tempo.querier.diagnosis.incident;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * An incident with its severity. A fault that recurs is listed once for each occurrence, but its
@@ -81,14 +85,22 @@ record RatedIncident(
     }
 
     private static RatedIncident rate(
-            DetectedIncident one, List<RatedIncident> earlier, SeverityRules.History history)
+            DetectedIncident whole, List<RatedIncident> earlier, SeverityRules.History history)
             throws InterruptedException {
-        List<DetectedIncident> recent =
-                earlier.stream()
-                        .map(RatedIncident::detected)
-                        .filter(other -> other.end() <= one.start() && one.repeats(other))
-                        .toList();
-        SeverityRules.Rating own = SeverityRules.rate(one, recent, history);
+        // Each phase is rated as if it were alone, so that merging delays no alert.
+        Map<DetectedIncident, SeverityRules.Rating> ratings = new LinkedHashMap<>();
+        for (DetectedIncident phase : whole.phases()) {
+            List<DetectedIncident> recent =
+                    Stream.concat(earlier.stream().map(RatedIncident::detected), Stream.of(whole))
+                            .flatMap(other -> other.phases().stream())
+                            .filter(other -> other.end() <= phase.start() && phase.repeats(other))
+                            .sorted(Comparator.comparingLong(DetectedIncident::start))
+                            .toList();
+            ratings.put(phase, SeverityRules.rate(phase, recent, history));
+        }
+        DetectedIncident worst = Collections.max(ratings.keySet(), Comparator.comparing(phase -> ratings.get(phase).severity()));
+        DetectedIncident one = whole.withPhases(Stream.concat(Stream.of(worst), whole.phases().stream()));
+        SeverityRules.Rating own = ratings.get(worst);
         return earlier.stream()
                 .filter(other -> one.repeats(other.detected) && !other.hasLastedADay())
                 .filter(other -> other.severity().isAtLeast(own.severity()))

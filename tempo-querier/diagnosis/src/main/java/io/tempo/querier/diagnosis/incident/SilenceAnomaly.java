@@ -12,6 +12,7 @@ import java.util.function.IntToDoubleFunction;
  * so.
  *
  * @param isBlackout whether all services were silent
+ * @param isAnswering whether calls to the service still succeed, so that only its spans are missing
  * @param usualPerSecond the requests per second in the hour before
  * @param expected the requests that should have arrived
  * @param arrived the requests that did arrive
@@ -25,8 +26,7 @@ record SilenceAnomaly(
         Period period,
         Map<SeriesKey, Integer> buckets,
         boolean isHarmful,
-        boolean isBlackout,
-        double usualPerSecond,
+        boolean isBlackout, boolean isAnswering, double usualPerSecond,
         double expected,
         RequestSums arrived,
         double storedShare,
@@ -80,8 +80,7 @@ record SilenceAnomaly(
                 period,
                 buckets,
                 isHarmful,
-                isBlackout,
-                usualPerSecond,
+                isBlackout, false, usualPerSecond,
                 expected,
                 arrived,
                 storedShare,

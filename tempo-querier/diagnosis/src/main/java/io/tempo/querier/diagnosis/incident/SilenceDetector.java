@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -45,6 +46,9 @@ final class SilenceDetector {
     private static final int SUDDEN_SECONDS = 900;
 
     static final int LEAST_STEPS = 3;
+
+    /** A service still answers if this share of its calls, and of their usual number, succeeds. */
+    private static final double ANSWERED_SHARE = 0.8;
 
     /**
      * If a service sends no spans because its callers stopped calling it, that is an incident only
@@ -301,8 +305,7 @@ final class SilenceDetector {
                         Maps.toMap(traffic.keys, _ -> 0),
                         !isLeftAlone(traffic, first, from, to)
                                 || (isLong && came.requests() <= expected / 50),
-                        traffic.isOfAllServices,
-                        usual.requests() / (double) activeSeconds,
+                        traffic.isOfAllServices, isAnswering(traffic, first, from, to), usual.requests() / (double) activeSeconds,
                         expected,
                         came,
                         usual.storedShare(),
@@ -360,21 +363,35 @@ final class SilenceDetector {
      * service were down, they would still try.
      */
     private boolean isLeftAlone(Traffic traffic, int first, int from, int to) {
-        CallGraph.Node silent = CallGraph.service(traffic.subject.service());
-        TimeSeries calls =
-                series.sum(
-                        series.keys().stream()
-                                .filter(key ->
-                                        key.kind() == SeriesKey.Kind.CALLS
-                                                && !key.isProbe()
-                                                && !key.service().equals(silent.name())
-                                                && series.graph().suspectOf(key).equals(silent))
-                                .toList());
+        TimeSeries calls = ofCallers(traffic, SeriesKey.Kind.CALLS::equals);
         double usual = calls.between(first, from).calls();
         return traffic.subject.kind() == SeriesKey.Kind.REQUESTS
                 && usual >= traffic.requests.between(first, from).requests() / 2
                 && calls.between(from, to).calls() / (double) grid.seconds(from, to)
                         < usual / (double) grid.seconds(first, from) / 2;
+    }
+
+    /** Returns whether other services still call a silent one with success, as often as usual. */
+    private boolean isAnswering(Traffic traffic, int first, int from, int to) {
+        if (traffic.isOfAllServices || traffic.subject.kind() != SeriesKey.Kind.REQUESTS) {
+            return false;
+        }
+        TimeSeries calls = ofCallers(traffic, SeriesKey.Kind.CALLS::equals);
+        RequestSums made = calls.between(from, to);
+        double succeeded = made.calls() - ofCallers(traffic, SeriesKey.Kind::isError).between(from, to).calls();
+        double expected = calls.between(first, from).calls() * (double) grid.seconds(from, to) / (double) grid.seconds(first, from);
+        return made.stored() >= LEAST_MISSING / 2
+                && succeeded >= ANSWERED_SHARE * made.calls()
+                && succeeded * (1 + 1 / Math.sqrt(made.stored())) >= ANSWERED_SHARE * expected;
+    }
+
+    /** Adds up what other services record about their calls to the service of some traffic. */
+    private TimeSeries ofCallers(Traffic traffic, Predicate<SeriesKey.Kind> kinds) {
+        CallGraph.Node silent = CallGraph.service(traffic.subject.service());
+        return series.sum(
+                series.keys().stream()
+                        .filter(key -> kinds.test(key.kind()) && !key.isProbe() && !key.service().equals(silent.name()) && series.graph().suspectOf(key).equals(silent))
+                        .toList());
     }
 
     /**

@@ -9,6 +9,8 @@ import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
@@ -121,13 +123,24 @@ public final class AttributeSampler {
         /**
          * Runs a search on the sampled traces, and returns the matches with their weights. A match
          * lists at most {@code spans} spans for each group of spans that the TraceQL query returns.
+         * If the matches do not fit into memory, a part of the sample stands for it.
          */
         public List<WeightedTrace> search(DiagnosisFilter search, int spans)
                 throws InterruptedException {
             Map<TraceId, Pick> byId = new HashMap<>();
             picks.forEach(one -> byId.put(one.trace.id(), one));
             DiagnosisFilter drawn = search.during(window.startSecond(), window.endSecond());
-            return session.search(drawn, spans, read).stream()
+            List<TraceMatch> matches;
+            try {
+                matches = session.search(drawn, spans, read);
+            } catch (AnswerTooLargeException e) {
+                if (picks.size() < 2) {
+                    throw e;
+                }
+                Picked half = first(picks.size() / 2);
+                return new Picked(session, half.picks, weight * picks.size() / half.picks.size(), half.read, window).search(search, spans);
+            }
+            return matches.stream()
                     .filter(match -> byId.containsKey(match.traceId()))
                     .map(match -> {
                         Pick pick = byId.get(match.traceId());

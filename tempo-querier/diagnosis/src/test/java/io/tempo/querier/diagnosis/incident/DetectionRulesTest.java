@@ -19,6 +19,7 @@ import io.tempo.core.index.facts.SeriesKey.Kind;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Random;
 import java.util.function.IntFunction;
 
 /** Each rule of what is listed as an incident, with a case on either side of its limit. */
@@ -26,6 +27,19 @@ class DetectionRulesTest {
 
     private static final int START = -2 * HOUR;
     private static final int NOW = 30 * MINUTE;
+
+    /** In its first minutes, the median of the few slices of a baseline is often far too low. */
+    @Test
+    void aConstantErrorOfAYoungRouteIsNoIncident() throws Exception {
+        for (int seed = 0; seed < 300; seed++) {
+            Random random = new Random(seed);
+            GeneratedSeries series = new GeneratedSeries().add(REQUESTS, 0, 1800, 12);
+            for (int second = 0; second < 1800; second += 10) {
+                series.add(FAILURES, second, second + 10, (int) random.doubles(12).filter(draw -> draw < 0.04).count());
+            }
+            assertThat(series.at(1800)).as("seed %d", seed).isEmpty();
+        }
+    }
 
     @Test
     void fiveRequestsMustFail() throws Exception {

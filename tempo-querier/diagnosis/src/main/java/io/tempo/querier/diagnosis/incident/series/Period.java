@@ -29,8 +29,13 @@ public record Period(TimeGrid grid, int from, int to, boolean isOver, int slack)
     }
 
     public boolean overlaps(Period other) {
-        return startSecond() < other.endSecond() + secondsOf(other.slack)
-                && other.startSecond() < endSecond() + secondsOf(slack);
+        return isNear(other, 0);
+    }
+
+    /** Returns whether the periods overlap, or the gap between them may be below some seconds. */
+    public boolean isNear(Period other, long seconds) {
+        return startSecond() < other.endSecond() + secondsOf(other.slack) + seconds
+                && other.startSecond() < endSecond() + secondsOf(slack) + seconds;
     }
 
     public boolean contains(Period other) {
