@@ -105,7 +105,7 @@ final class PageCheck {
         if (path.equals("/api/metrics/query_range")
                 && query.matches(".*span:requestOutcome != .*\\| rate\\(\\) .*")
                 // These count only the failures, or only the largest groups.
-                && !query.matches(".*span:(requestOutcome|operation) =  .*")) {
+                && !query.matches(".*span:(requestOutcome|operation) = .*")) {
             checkEntries(answer);
         }
         if (query.matches("(\\{\\s*})?")) {

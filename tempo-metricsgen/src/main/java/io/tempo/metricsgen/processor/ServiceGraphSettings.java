@@ -23,7 +23,6 @@ public record ServiceGraphSettings(
         MetricsGeneratorConfig.ServiceGraphs config) {
 
     static final String SERVICE_NAME = "service.name";
-    
 
     /** The names of the peer's service, the oldest first as in Tempo. Zipkin's has the second. */
     static final List<String> PEER_SERVICE = Conventions.PEER_SERVICE.reversed();
@@ -37,7 +36,8 @@ public record ServiceGraphSettings(
         List<String> names = new ArrayList<>(config.peerAttributes());
         int oldest = names.indexOf(PEER_SERVICE.getFirst());
         if (oldest >= 0) {
-            names.addAll(oldest + 1, PEER_SERVICE.stream().filter(one -> !names.contains(one)).toList());
+            names.addAll(
+                    oldest + 1, PEER_SERVICE.stream().filter(one -> !names.contains(one)).toList());
         }
         return names;
     }
@@ -46,10 +46,7 @@ public record ServiceGraphSettings(
     List<String> attributes() {
         List<String> names =
                 new ArrayList<>(
-                        List.of(
-                                SERVICE_NAME, SERVER_ADDRESS,
-                                NETWORK_ADDRESS,
-                                NETWORK_PORT));
+                        List.of(SERVICE_NAME, SERVER_ADDRESS, NETWORK_ADDRESS, NETWORK_PORT));
         names.addAll(PEER_SERVICE);
         names.addAll(config.dimensions());
         names.addAll(config.peerAttributes());

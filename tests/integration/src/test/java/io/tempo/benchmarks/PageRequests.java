@@ -32,8 +32,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     /** As in the UI. */
     static final long MAX_TRACES = 1_000_000;
 
-    private static final String ENTRY_SPANS =
-            "(span:requestOutcome != \"\")";
+    private static final String ENTRY_SPANS = "(span:requestOutcome != \"\")";
     private static final String RELEASES =
             "{ resource.service.version != nil } | count_over_time() by (resource.service.name,"
                     + " resource.service.version) with (exemplars=false, sample=true)";
@@ -207,7 +206,8 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         String by = filter == MarketFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
         String hints = " with (exemplars=false, join=false)";
         series(api, RELEASES);
-        series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
+        String outcome = filter == MarketFilter.MERCHANT ? "span:outcome" : "span:requestOutcome";
+        series(api, spans + " | rate() by (" + by + ", " + outcome + ")" + hints);
         series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
         series(api, spans + " | " + QUANTILES + " with (join=false)");
     }

@@ -30,12 +30,18 @@ public final class RequestOutcomes {
 
     /** The columns that are always read. */
     public static final List<TableColumn> INPUTS =
-            List.of(NumberField.SPAN_KIND, NumberField.SPAN_NESTED_SET_PARENT, NumberField.SPAN_NESTED_SET_LEFT, StringField.SPAN_OUTCOME);
+            List.of(
+                    NumberField.SPAN_KIND,
+                    NumberField.SPAN_NESTED_SET_PARENT,
+                    NumberField.SPAN_NESTED_SET_LEFT,
+                    StringField.SPAN_OUTCOME);
 
     private static final List<SpanOutcome> BY_ID = List.of(SpanOutcome.values());
     private static final int NO_REQUEST = BY_ID.size();
     private static final ByteStrings WORDS =
-            ByteStrings.of(Stream.concat(BY_ID.stream().map(SpanOutcome::word), Stream.of("")).toArray(String[]::new));
+            ByteStrings.of(
+                    Stream.concat(BY_ID.stream().map(SpanOutcome::word), Stream.of(""))
+                            .toArray(String[]::new));
 
     /** OTLP's kinds. The lower ones are unspecified and internal. */
     private static final int KIND_SERVER = 2;
@@ -62,7 +68,9 @@ public final class RequestOutcomes {
         Arrays.setAll(
                 ids,
                 span ->
-                        kinds[span] == KIND_SERVER || kinds[span] == KIND_CONSUMER || (nesting[span] < 0 && kinds[span] != KIND_CLIENT)
+                        kinds[span] == KIND_SERVER
+                                        || kinds[span] == KIND_CONSUMER
+                                        || (nesting[span] < 0 && kinds[span] != KIND_CLIENT)
                                 ? outcomes.apply(span).ordinal()
                                 : NO_REQUEST);
         for (int span = 0; span < ids.length; span++) {
@@ -88,7 +96,10 @@ public final class RequestOutcomes {
         int outer = span;
         int above = parents[span];
         for (int depth = 0;
-                depth < MAX_DEPTH && above >= 0 && kinds[above] <= KIND_SERVER && haveOneService(table, span, above);
+                depth < MAX_DEPTH
+                        && above >= 0
+                        && kinds[above] <= KIND_SERVER
+                        && haveOneService(table, span, above);
                 depth++, above = parents[above]) {
             outer = kinds[above] == KIND_SERVER ? above : outer;
         }
@@ -97,22 +108,27 @@ public final class RequestOutcomes {
 
     private static boolean receives(TraceTable table, int span) {
         return Conventions.MESSAGING_OPERATION.stream()
-                .anyMatch(key -> text(table, AttributeScope.SPAN, key, span).equals(Conventions.RECEIVE));
+                .anyMatch(key ->
+                        text(table, AttributeScope.SPAN, key, span).equals(Conventions.RECEIVE));
     }
 
     private static boolean haveOneService(TraceTable table, int span, int other) {
         int own = table.spanResource()[span];
         int theirs = table.spanResource()[other];
         return own == theirs
-                || (haveOneValue(table, TraceTable.SERVICE_NAME, own, theirs) && haveOneValue(table, "service.namespace", own, theirs));
+                || (haveOneValue(table, TraceTable.SERVICE_NAME, own, theirs)
+                        && haveOneValue(table, "service.namespace", own, theirs));
     }
 
     private static boolean haveOneValue(TraceTable table, String key, int resource, int other) {
-        return text(table, AttributeScope.RESOURCE, key, resource).equals(text(table, AttributeScope.RESOURCE, key, other));
+        return text(table, AttributeScope.RESOURCE, key, resource)
+                .equals(text(table, AttributeScope.RESOURCE, key, other));
     }
 
     private static String text(TraceTable table, AttributeScope scope, String key, int owner) {
         AttributeColumn texts = table.attribute(scope, key);
-        return texts != null && texts.types()[owner] == ValueType.STRING ? texts.strings().text((int) texts.values()[owner]) : "";
+        return texts != null && texts.types()[owner] == ValueType.STRING
+                ? texts.strings().text((int) texts.values()[owner])
+                : "";
     }
 }

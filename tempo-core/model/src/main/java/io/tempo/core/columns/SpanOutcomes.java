@@ -41,16 +41,22 @@ public final class SpanOutcomes {
     /** The stored columns that outcomes are computed from. */
     public static final List<TableColumn> INPUTS =
             Stream.<TableColumn>concat(
-                            Stream.of(NumberField.SPAN_STATUS, StringField.SPAN_STATUS_MESSAGE, StringField.EVENT_NAME),
+                            Stream.of(
+                                    NumberField.SPAN_STATUS,
+                                    StringField.SPAN_STATUS_MESSAGE,
+                                    StringField.EVENT_NAME),
                             Stream.of(
                                             Conventions.HTTP_STATUS,
                                             Conventions.RPC_STATUS,
                                             Conventions.RPC_SYSTEM,
-                                            Conventions.RESULT, Conventions.JSON_RPC_CODE, List.of(
+                                            Conventions.RESULT,
+                                            Conventions.JSON_RPC_CODE,
+                                            List.of(
                                                     Conventions.MICROMETER_STATUS,
                                                     Conventions.MICROMETER_OUTCOME,
                                                     Conventions.ERROR_TYPE))
-                                    .flatMap(List::stream).distinct()
+                                    .flatMap(List::stream)
+                                    .distinct()
                                     .map(key ->
                                             new TableColumn.Attribute(
                                                     AttributeScope.SPAN, key, true)))
@@ -143,7 +149,8 @@ public final class SpanOutcomes {
 
     private IntPredicate withOtherRpcSystem() {
         BitSet spans = new BitSet();
-        Conventions.RPC_SYSTEM.forEach(key -> mark(key, name -> !Conventions.hasGrpcStatuses(name), spans));
+        Conventions.RPC_SYSTEM.forEach(
+                key -> mark(key, name -> !Conventions.hasGrpcStatuses(name), spans));
         return spans::get;
     }
 
@@ -167,7 +174,8 @@ public final class SpanOutcomes {
                 long kind = table.numbers(NumberField.SPAN_KIND)[span];
                 if (kind == KIND_CLIENT && ids[span] == UNDECIDED && hasNoValue(span)) {
                     ids[span] = REFUSED;
-                } else if (kind == KIND_SERVER && allExceptions(span, "exception.type", Conventions::isClientAbort)) {
+                } else if (kind == KIND_SERVER
+                        && allExceptions(span, "exception.type", Conventions::isClientAbort)) {
                     ids[span] = CANCELLED;
                 }
             }
@@ -175,13 +183,17 @@ public final class SpanOutcomes {
     }
 
     private static Optional<SpanOutcome> ofErrorType(String type) {
-        return Conventions.isClientAbort(type) ? Optional.of(SpanOutcome.CANCELLED) : Optional.empty();
+        return Conventions.isClientAbort(type)
+                ? Optional.of(SpanOutcome.CANCELLED)
+                : Optional.empty();
     }
 
     private boolean hasNoValue(int span) {
         StringColumn messages = table.strings(StringField.SPAN_STATUS_MESSAGE);
         String message = messages.strings().text(messages.ids()[span]);
-        return message.isEmpty() ? allExceptions(span, "exception.message", Conventions::isNoValue) : Conventions.isNoValue(message);
+        return message.isEmpty()
+                ? allExceptions(span, "exception.message", Conventions::isNoValue)
+                : Conventions.isNoValue(message);
     }
 
     /** Whether some events of a span have an attribute, and all its values pass a test. */
@@ -190,7 +202,9 @@ public final class SpanOutcomes {
         boolean hasAny = false;
         for (int event = firstEvent[span]; event < firstEvent[span + 1]; event++) {
             AttributeColumn texts = table.attribute(AttributeScope.EVENT, key);
-            if (texts != null && texts.types()[event] == ValueType.STRING && !LoggedExceptions.isEvent(table, event)) {
+            if (texts != null
+                    && texts.types()[event] == ValueType.STRING
+                    && !LoggedExceptions.isEvent(table, event)) {
                 if (!test.test(texts.strings().text((int) texts.values()[event]))) {
                     return false;
                 }

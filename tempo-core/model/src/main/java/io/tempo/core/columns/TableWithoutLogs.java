@@ -383,7 +383,11 @@ public final class TableWithoutLogs implements TraceTable {
         return switch (field) {
             case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE, SCOPE_NAME, SCOPE_VERSION ->
                     stored.strings(field);
-            case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME, SPAN_REQUEST_OUTCOME ->
+            case SPAN_NAME,
+                    SPAN_STATUS_MESSAGE,
+                    SPAN_TRACE_STATE,
+                    SPAN_OUTCOME,
+                    SPAN_REQUEST_OUTCOME ->
                     strings(field, AttributeScope.SPAN);
             case EVENT_NAME -> strings(field, AttributeScope.EVENT);
             case LINK_TRACE_ID, LINK_SPAN_ID -> strings(field, AttributeScope.LINK);

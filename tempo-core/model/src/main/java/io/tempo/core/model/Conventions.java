@@ -46,7 +46,8 @@ public final class Conventions {
     /** Current conventions have the service only before the slash in the method. */
     public static final List<String> RPC_SERVICE = List.of("rpc.service", "rpc.method");
 
-    public static final List<String> MESSAGING_SYSTEM = List.of("messaging.system.name", "messaging.system");
+    public static final List<String> MESSAGING_SYSTEM =
+            List.of("messaging.system.name", "messaging.system");
 
     /** What a span does with messages, such as {@code receive} or {@code process}. */
     public static final List<String> MESSAGING_OPERATION =
@@ -101,7 +102,8 @@ public final class Conventions {
                     "rpc.connect_rpc.error_code");
 
     /** The attributes in which instrumentations of JSON-RPC and MCP report an error's code. */
-    public static final List<String> JSON_RPC_CODE = List.of("rpc.jsonrpc.error_code", "rpc.response.status_code", "error.type");
+    public static final List<String> JSON_RPC_CODE =
+            List.of("rpc.jsonrpc.error_code", "rpc.response.status_code", "error.type");
 
     /** A code or the class of an exception. Only failed operations have it. */
     public static final String ERROR_TYPE = "error.type";
@@ -115,12 +117,14 @@ public final class Conventions {
                     "cicd.pipeline.result",
                     "cicd.pipeline.task.run.result");
 
-    public static final List<String> ERROR_CODE = List.of("db.response.status_code", "rpc.jsonrpc.error_code", ERROR_TYPE);
+    public static final List<String> ERROR_CODE =
+            List.of("db.response.status_code", "rpc.jsonrpc.error_code", ERROR_TYPE);
     public static final List<String> ERROR_MESSAGE =
             List.of("error.message", "error.msg", "exception.message", "grpc.message", "error");
     public static final List<String> HOST_NAME =
             List.of("server.address", "net.peer.name", "peer.hostname");
-    public static final List<String> PEER_SERVICE = List.of("server.service.name", "service.peer.name", "peer.service");
+    public static final List<String> PEER_SERVICE =
+            List.of("server.service.name", "service.peer.name", "peer.service");
     public static final List<String> HOST =
             Stream.concat(HOST_NAME.stream(), PEER_SERVICE.stream()).toList();
     public static final List<String> HOST_HEADER = List.of("http.host");
@@ -160,7 +164,8 @@ public final class Conventions {
     public static final String GRAPHQL_NAME = "graphql.operation.name";
 
     /** A span with one of these attributes is a call of JSON-RPC, on which MCP is built. */
-    public static final List<String> JSON_RPC = List.of("mcp.method.name", "rpc.jsonrpc.version", "jsonrpc.protocol.version");
+    public static final List<String> JSON_RPC =
+            List.of("mcp.method.name", "rpc.jsonrpc.version", "jsonrpc.protocol.version");
 
     /** The value of {@link #RPC_SYSTEM} for JSON-RPC. */
     public static final String JSON_RPC_SYSTEM = "jsonrpc";
@@ -198,9 +203,9 @@ public final class Conventions {
     /** Whole messages, since "no rows in result set" may also end the text of a real failure. */
     private static final Pattern NO_VALUE =
             Pattern.compile(
-                    "redis: nil|redigo: nil returned|(redis|valkey) nil message|memcache: cache miss"
-                            + "|(sql: )?no rows in result set|record not found"
-                            + "|mongo: no documents in result");
+                    "redis: nil|redigo: nil returned|(redis|valkey) nil message|memcache: cache"
+                        + " miss|(sql: )?no rows in result set|record not found|mongo: no documents"
+                        + " in result");
 
     /** Jetty's EofException and Netty's AbortedException are missing: clients throw them too. */
     private static final Pattern CLIENT_ABORT =

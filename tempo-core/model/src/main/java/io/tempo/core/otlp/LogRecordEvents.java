@@ -61,7 +61,10 @@ public final class LogRecordEvents {
                 .sorted(Comparator.comparing(Span::getStartTimeUnixNano, Long::compareUnsigned))
                 .forEach(record ->
                         events.computeIfAbsent(Id.ofParent(record), _ -> new ArrayList<>())
-                                .addAll(Lists.transform(record.getEventsList(), LogRecordEvents::withSeverity)));
+                                .addAll(
+                                        Lists.transform(
+                                                record.getEventsList(),
+                                                LogRecordEvents::withSeverity)));
         Set<Id> owners =
                 spans(traces)
                         .filter(span -> !isRecord(span))
@@ -79,11 +82,15 @@ public final class LogRecordEvents {
 
     /** The severity marks the event as a record; see {@link LoggedExceptions#isEvent}. */
     private static Span.Event withSeverity(Span.Event event) {
-        if (event.getAttributesList().stream().anyMatch(one -> one.getKey().equals(LoggedExceptions.SEVERITY))) {
+        if (event.getAttributesList().stream()
+                .anyMatch(one -> one.getKey().equals(LoggedExceptions.SEVERITY))) {
             return event;
         }
         Span.Event.Builder marked = event.toBuilder();
-        marked.addAttributesBuilder().setKey(LoggedExceptions.SEVERITY).getValueBuilder().setIntValue(LoggedExceptions.ERROR_SEVERITY);
+        marked.addAttributesBuilder()
+                .setKey(LoggedExceptions.SEVERITY)
+                .getValueBuilder()
+                .setIntValue(LoggedExceptions.ERROR_SEVERITY);
         return marked.build();
     }
 

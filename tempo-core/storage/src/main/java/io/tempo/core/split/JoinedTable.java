@@ -318,13 +318,19 @@ public final class JoinedTable implements TraceTable {
     @Override
     public StringColumn strings(StringField field) {
         // Finding the requests reads other fields, which computeIfAbsent does not allow.
-        return field == StringField.SPAN_REQUEST_OUTCOME ? RequestOutcomes.of(this) : strings.computeIfAbsent(field, this::joinStrings);
+        return field == StringField.SPAN_REQUEST_OUTCOME
+                ? RequestOutcomes.of(this)
+                : strings.computeIfAbsent(field, this::joinStrings);
     }
 
     private StringColumn joinStrings(StringField field) {
         return switch (field) {
             case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> ofRoots(field);
-            case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME, SPAN_REQUEST_OUTCOME ->
+            case SPAN_NAME,
+                    SPAN_STATUS_MESSAGE,
+                    SPAN_TRACE_STATE,
+                    SPAN_OUTCOME,
+                    SPAN_REQUEST_OUTCOME ->
                     owners(SPAN).strings(field);
             case SCOPE_NAME, SCOPE_VERSION -> owners(INSTRUMENTATION).strings(field);
             case EVENT_NAME -> owners(EVENT).strings(field);

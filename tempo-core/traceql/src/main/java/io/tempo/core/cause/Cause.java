@@ -215,7 +215,10 @@ final class Cause {
         } else if (texts.answersInBody(span)
                 || texts.answersInBody(tree.parent(span))
                 || STREAM.matcher(texts.name(span)).find()) {
-            blame(top, texts.answersInBody(span) ? verdictOf(top) : Outcome.FAILED, !texts.answersInBody(span));
+            blame(
+                    top,
+                    texts.answersInBody(span) ? verdictOf(top) : Outcome.FAILED,
+                    !texts.answersInBody(span));
         } else if (inBody || tree.is(span, SpanKind.INTERNAL)) {
             outcome = Outcome.UNDECIDED;
         }

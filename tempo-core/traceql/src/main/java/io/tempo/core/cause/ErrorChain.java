@@ -58,8 +58,9 @@ final class ErrorChain {
     /**
      * Finds an explanation for an error that has a code but no text, such as a call that got HTTP
      * 404. It is the message of the nearest failed ancestor in the same service, such as "no such
-     * user", or else its code, such as {@code context_length_exceeded}. The message of a programming error, such as a {@code NullPointerException}, describes
-     * another problem, so it is skipped unless it repeats the code.
+     * user", or else its code, such as {@code context_length_exceeded}. The message of a
+     * programming error, such as a {@code NullPointerException}, describes another problem, so it
+     * is skipped unless it repeats the code.
      */
     static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
         return above.stream()

@@ -79,6 +79,9 @@ final class ErrorPropagation {
      */
     private final Set<Integer> doubtful = new HashSet<>();
 
+    /** The spans that only record the error of an earlier sibling again. */
+    private final Set<Integer> repetitions = new HashSet<>();
+
     /** Caches {@link #isCalling}, which only the spans around an error are asked for. */
     private final Map<Integer, Boolean> calling = new HashMap<>();
 
@@ -123,7 +126,9 @@ final class ErrorPropagation {
 
     /** Whether an error began in a span, rather than being passed on from a child. */
     boolean isOrigin(int span) {
-        return failures.containsKey(span) && failures.get(span).suspects().isEmpty();
+        return failures.containsKey(span)
+                && failures.get(span).suspects().isEmpty()
+                && !repetitions.contains(span);
     }
 
     /** The error that a span passes on to its parent; empty if there is none. */
@@ -474,8 +479,8 @@ final class ErrorPropagation {
      * most likely cause of the parent's failure comes first. From most to least likely, these are:
      * spans that report an error, spans that only have an error below them, refusals such as HTTP
      * 4xx, and cancellations. A span that only records a sibling's error again, as an error handler
-     * does, is left out. Among equals, the one that ended last comes first. A parallel call
-     * that {@linkplain #broughtDown made the first fail} is moved ahead of it.
+     * does, is left out. Among equals, the one that ended last comes first. A parallel call that
+     * {@linkplain #broughtDown made the first fail} is moved ahead of it.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
@@ -513,7 +518,12 @@ final class ErrorPropagation {
         }
         if (failed.size() <= MAX_DEPTH) {
             List<Failure> all = List.copyOf(failed);
-            failed.removeIf(one -> all.stream().anyMatch(other -> recordsAgain(one, other)));
+            for (Failure one : all) {
+                if (all.stream().anyMatch(other -> recordsAgain(one, other))) {
+                    failed.remove(one);
+                    repetitions.add(one.span());
+                }
+            }
         }
         failed.sort(
                 Comparator.comparing((Failure one) -> one.error().isCancellation())

@@ -59,10 +59,13 @@ final class SpanError {
                         + "|(Null(Pointer|Reference)|ClassCast|IndexOutOf\\w+|Arithmetic)Exception$");
 
     private static final Pattern ONLY_STATUS =
-            Pattern.compile("(?i)(http|status( code)?|error|[\\d\\W])*+(internal server error|bad gateway|service unavailable|not found)?");
+            Pattern.compile(
+                    "(?i)(http|status( code)?|error|[\\d\\W])*+(internal server error|bad"
+                        + " gateway|service unavailable|not found)?");
 
     /** Matches codes of at least two words. Single words such as "error" explain nothing. */
-    private static final Pattern WORDS = Pattern.compile("[a-zA-Z]++(?:[_. -][a-zA-Z]++)++|[A-Z][a-z]++(?:[A-Z][a-z]++)++");
+    private static final Pattern WORDS =
+            Pattern.compile("[a-zA-Z]++(?:[_. -][a-zA-Z]++)++|[A-Z][a-z]++(?:[A-Z][a-z]++)++");
 
     /** Matches what servers report as the route of a request that matches none of their routes. */
     private static final Pattern NO_ROUTE =
@@ -112,7 +115,10 @@ final class SpanError {
         } else {
             error.readException();
         }
-        Logged logged = error.hasText() || !tree.hasFailed(span) ? null : error.mostSevereLogged().orElse(null);
+        Logged logged =
+                error.hasText() || !tree.hasFailed(span)
+                        ? null
+                        : error.mostSevereLogged().orElse(null);
         if (logged != null && error.severity(logged) >= LoggedExceptions.ERROR_SEVERITY) {
             error.readLogged(logged);
         }
@@ -163,7 +169,8 @@ final class SpanError {
                     .forEach(event -> all.add(new Logged(row, event)));
             open.addAll(Ints.asList(SpanTree.filter(tree.children(row), tree::passesLogsOn)));
         }
-        return all.reversed().stream().max(Comparator.comparingLong(this::severity).thenComparingLong(this::nanos));
+        return all.reversed().stream()
+                .max(Comparator.comparingLong(this::severity).thenComparingLong(this::nanos));
     }
 
     private long severity(Logged logged) {
@@ -177,7 +184,8 @@ final class SpanError {
     }
 
     private long nanos(Logged logged) {
-        return tree.start(logged.row) + (tree.isLogged(logged.row) ? 0 : texts.nanosSinceStart(logged.event));
+        return tree.start(logged.row)
+                + (tree.isLogged(logged.row) ? 0 : texts.nanosSinceStart(logged.event));
     }
 
     /** Reads the type and the message from the span's last exception event that has either. */
@@ -364,7 +372,7 @@ final class SpanError {
     boolean isCancellation() {
         return tree.outcome(span) == SpanOutcome.CANCELLED
                 || Conventions.isClientAbort(type.text())
- || (mentions(CANCELLATION) && !isTimeout());
+                || (mentions(CANCELLATION) && !isTimeout());
     }
 
     boolean isTimeout() {
@@ -480,7 +488,10 @@ final class SpanError {
         }
         if (withFilter && isLogged) {
             String ofType = type.isPresent() ? type.condition() : "";
-            String isRecord = tree.isLogged(record.row) ? LoggedExceptions.CONDITION : "event." + LoggedExceptions.SEVERITY + " != nil";
+            String isRecord =
+                    tree.isLogged(record.row)
+                            ? LoggedExceptions.CONDITION
+                            : "event." + LoggedExceptions.SEVERITY + " != nil";
             error.setLoggedFilter(both(isRecord, both(ofType, hasCause)));
         }
         return error;

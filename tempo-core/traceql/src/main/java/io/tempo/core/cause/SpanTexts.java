@@ -13,8 +13,8 @@ import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.BodyOperations;
+import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.NameList;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
@@ -73,7 +73,8 @@ final class SpanTexts {
                             Conventions.BODY_OPERATION,
                             List.of(
                                     "exception.type",
-                                    LoggedExceptions.SEVERITY, "error.kind",
+                                    LoggedExceptions.SEVERITY,
+                                    "error.kind",
                                     "error.object",
                                     "message",
                                     "level"))
@@ -299,7 +300,10 @@ final class SpanTexts {
         return proxies;
     }
 
-    /** The {@linkplain BodyOperations operation} that a server span executes; {@link SpanTree#NONE} without one. */
+    /**
+     * The {@linkplain BodyOperations operation} that a server span executes; {@link SpanTree#NONE}
+     * without one.
+     */
     int bodyOperation(int span) {
         if (bodyOperations == null) {
             bodyOperations = new BodyOperations(table);
@@ -472,7 +476,10 @@ final class SpanTexts {
             long value = type == ValueType.NIL ? 0 : column.values()[owner];
             boolean isNumber = ValueType.isWhole(type, value);
             if (type == ValueType.STRING || isNumber) {
-                String text = isNumber ? Long.toString(ValueType.whole(type, value)) : column.strings().text((int) value);
+                String text =
+                        isNumber
+                                ? Long.toString(ValueType.whole(type, value))
+                                : column.strings().text((int) value);
                 if (!text.isBlank()) {
                     return new Value(fieldOf(scope, key), text, isNumber);
                 }

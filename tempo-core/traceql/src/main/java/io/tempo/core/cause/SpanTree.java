@@ -189,9 +189,7 @@ final class SpanTree {
      */
     private int ownerOf(int exception) {
         int span = parent(exception);
-        for (int depth = 0;
-                passesLogsOn(span) && depth < ErrorPropagation.MAX_DEPTH;
-                depth++) {
+        for (int depth = 0; passesLogsOn(span) && depth < ErrorPropagation.MAX_DEPTH; depth++) {
             span = parent(span);
         }
         return hasFailed(span) ? span : parent(exception);

@@ -35,7 +35,10 @@ public final class BodyOperations {
     /** Reads the operations of a table. The result is immutable. */
     public BodyOperations(TraceTable table) {
         boolean hasAny =
-                Stream.of(List.of(Conventions.GRAPHQL_TYPE), Conventions.JSON_RPC, Conventions.RPC_SYSTEM)
+                Stream.of(
+                                List.of(Conventions.GRAPHQL_TYPE),
+                                Conventions.JSON_RPC,
+                                Conventions.RPC_SYSTEM)
                         .flatMap(List::stream)
                         .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null);
         operations = hasAny ? find(table) : null;
@@ -49,7 +52,11 @@ public final class BodyOperations {
         IntPredicate isMethod =
                 isServer.and(
                         having(table, Conventions.JSON_RPC, _ -> true)
-                                .or(having(table, Conventions.RPC_SYSTEM, Conventions.JSON_RPC_SYSTEM::equals)));
+                                .or(
+                                        having(
+                                                table,
+                                                Conventions.RPC_SYSTEM,
+                                                Conventions.JSON_RPC_SYSTEM::equals)));
         int[] marked =
                 IntStream.range(0, table.spanCount())
                         .filter(isMethod.or(isGraphQl.and(span -> isHandler(kinds[span]))))
@@ -68,9 +75,11 @@ public final class BodyOperations {
                     depth < MAX_DEPTH
                             && above >= 0
                             && isHandler(kinds[above])
-                            && services.idOf(above) == services.idOf(span) && (isMethod.test(span) || !isMethod.test(above));
+                            && services.idOf(above) == services.idOf(span)
+                            && (isMethod.test(span) || !isMethod.test(above));
                     depth++, above = parents[above]) {
-                if (isServer.test(above)) { int known = found[above];
+                if (isServer.test(above)) {
+                    int known = found[above];
                     if (known == NONE) {
                         found[above] = span;
                     } else if (known != SEVERAL && names.idOf(known) != names.idOf(span)) {
@@ -86,8 +95,15 @@ public final class BodyOperations {
         return found;
     }
 
-    private static IntPredicate having(TraceTable table, List<String> keys, Predicate<String> test) {
-        IntUnaryOperator marks = new NameList().attribute(table, AttributeScope.SPAN, keys, value -> test.test(value) ? "mark" : "");
+    private static IntPredicate having(
+            TraceTable table, List<String> keys, Predicate<String> test) {
+        IntUnaryOperator marks =
+                new NameList()
+                        .attribute(
+                                table,
+                                AttributeScope.SPAN,
+                                keys,
+                                value -> test.test(value) ? "mark" : "");
         return span -> marks.applyAsInt(span) != NameList.NONE;
     }
 

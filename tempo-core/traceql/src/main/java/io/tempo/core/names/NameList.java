@@ -180,7 +180,9 @@ public final class NameList {
             if (type == ValueType.STRING) {
                 return strings.applyAsInt((int) values[owner]);
             }
-            return ValueType.isWhole(type, values[owner]) ? numbers.applyAsInt(ValueType.whole(type, values[owner])) : NONE;
+            return ValueType.isWhole(type, values[owner])
+                    ? numbers.applyAsInt(ValueType.whole(type, values[owner]))
+                    : NONE;
         }
     }
 

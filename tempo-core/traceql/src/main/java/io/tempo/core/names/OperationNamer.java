@@ -157,7 +157,12 @@ public final class OperationNamer {
         generalNames =
                 names.mapping(
                         sent.strings(),
-                        name -> name.equals(HANDLER) || name.equals(TOOL_CALL) || GRAPHQL_NAMES.contains(name) ? name : "");
+                        name ->
+                                name.equals(HANDLER)
+                                                || name.equals(TOOL_CALL)
+                                                || GRAPHQL_NAMES.contains(name)
+                                        ? name
+                                        : "");
         graphQlTypes =
                 attribute(
                         List.of(Conventions.GRAPHQL_TYPE),

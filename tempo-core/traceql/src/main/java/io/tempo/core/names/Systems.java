@@ -84,7 +84,7 @@ final class Systems {
                     other("servicebus", "", "azure_servicebus", "azure.servicebus"),
                     other("eventhubs", "", "azure_eventhubs", "azure.eventhubs"),
                     other("eventgrid", "", "azure_eventgrid", "azure.eventgrid"),
- other("gcp_pubsub", "", "gcp.pubsub"),
+                    other("gcp_pubsub", "", "gcp.pubsub"),
                     other("azure.ai.inference", "", "az.ai.inference"),
                     other("azure.ai.openai", "", "az.ai.openai"),
                     other("gcp.gemini", "", "gemini"),

@@ -27,8 +27,8 @@ public final class SpanRelations {
     }
 
     /**
-     * Whether a search finds a trace exactly if it finds one of its fragments. Services,
-     * operations and requests are taken as each fragment shows them.
+     * Whether a search finds a trace exactly if it finds one of its fragments. Services, operations
+     * and requests are taken as each fragment shows them.
      */
     public static boolean isDecidedByFragments(Query query) {
         if (!(query.body() instanceof Pipeline(List<Stage> stages, _))) {
@@ -64,7 +64,9 @@ public final class SpanRelations {
                 || (condition
                                 instanceof
                                 BinaryOperation(_, IntrinsicField(Intrinsic name, _), Literal _, _)
-                        && (name == Intrinsic.OPERATION || name == Intrinsic.SERVICE || name == Intrinsic.REQUEST_OUTCOME));
+                        && (name == Intrinsic.OPERATION
+                                || name == Intrinsic.SERVICE
+                                || name == Intrinsic.REQUEST_OUTCOME));
     }
 
     /**

@@ -96,12 +96,28 @@ class MixedErrorsProperties {
         for (int second = 0; second < end; second++) {
             for (String environment : List.of("prod", "prod", "staging")) {
                 int time = affected.contains(environment) && second < over ? second : 0;
-                String error = time >= refuses ? "connection refused" : time >= timesOut ? "i/o timeout" : "";
-                double millis = time >= refuses ? 1 : time >= timesOut ? 2000 : time >= slow ? 900 : 5;
+                String error =
+                        time >= refuses
+                                ? "connection refused"
+                                : time >= timesOut ? "i/o timeout" : "";
+                double millis =
+                        time >= refuses ? 1 : time >= timesOut ? 2000 : time >= slow ? 900 : 5;
                 String service = random.nextInt(50) == 0 ? "admin" : "shop";
-                Call query = client(service, millis).with("db.system", "redis").failing(error).inEnvironment(environment);
-                Call request = server(service, 5, query).failing(error.isEmpty() ? "" : "500").inEnvironment(environment);
-                source.add(START + second, 1, service.equals("shop") ? server(service, 1, request).inEnvironment(environment) : request);
+                Call query =
+                        client(service, millis)
+                                .with("db.system", "redis")
+                                .failing(error)
+                                .inEnvironment(environment);
+                Call request =
+                        server(service, 5, query)
+                                .failing(error.isEmpty() ? "" : "500")
+                                .inEnvironment(environment);
+                source.add(
+                        START + second,
+                        1,
+                        service.equals("shop")
+                                ? server(service, 1, request).inEnvironment(environment)
+                                : request);
                 requests.add(service);
                 failures.add(environment, error.isEmpty() ? 0 : 1);
                 failures.add(service, error.isEmpty() ? 0 : 1);
@@ -109,17 +125,30 @@ class MixedErrorsProperties {
         }
         source.inBlocks(_ -> 0);
 
-        List<Incident> incidents = source.ask(session -> Incidents.find(session, range("", 0, end - 1), Set.of())).incidents();
+        List<Incident> incidents =
+                source.ask(session -> Incidents.find(session, range("", 0, end - 1), Set.of()))
+                        .incidents();
 
         assertThat(incidents)
-                .as("%s", incidents.stream().map(one -> one.id() + " " + one.description().text()).toList())
-                .extracting(Incident::environment, Incident::severity, one -> one.impact().requests())
-                .containsExactlyInAnyOrderElementsOf(affected.stream().map(one -> tuple(one, Severity.CRITICAL, (long) failures.count(one))).toList());
-        assertThat(incidents).allMatch(one -> one.impact().before() == 0 && one.impact().inside() > 0.95);
+                .as(
+                        "%s",
+                        incidents.stream()
+                                .map(one -> one.id() + " " + one.description().text())
+                                .toList())
+                .extracting(
+                        Incident::environment, Incident::severity, one -> one.impact().requests())
+                .containsExactlyInAnyOrderElementsOf(
+                        affected.stream()
+                                .map(one ->
+                                        tuple(one, Severity.CRITICAL, (long) failures.count(one)))
+                                .toList());
+        assertThat(incidents)
+                .allMatch(one -> one.impact().before() == 0 && one.impact().inside() > 0.95);
         assertThat(source.map(range("", 0, end - 1)).nodes())
                 .filteredOn(node -> node.name().equals("shop"))
                 .extracting(ServiceMap.Node::requests, ServiceMap.Node::failed)
-                .containsExactly(tuple((long) requests.count("shop"), (long) failures.count("shop")));
+                .containsExactly(
+                        tuple((long) requests.count("shop"), (long) failures.count("shop")));
     }
 
     @Example

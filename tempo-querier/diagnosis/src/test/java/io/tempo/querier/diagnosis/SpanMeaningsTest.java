@@ -8,17 +8,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.ChangeReport.Finding;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
-import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport.Group;
-import io.tempo.querier.diagnosis.incident.FaultState;
-import io.tempo.querier.diagnosis.incident.IncidentId;
-import io.tempo.querier.diagnosis.incident.IncidentKind;
-import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.Test;
@@ -26,11 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.time.Instant;
 import java.util.List;
-import java.util.Random;
-import java.util.Set;
-import java.util.function.IntFunction;
 
 /** What the spans of everyday instrumentations mean, each with cases that must not match. */
 class SpanMeaningsTest {
@@ -46,22 +33,48 @@ class SpanMeaningsTest {
         source.add(1000, 6, server("items", 1, inner).ok());
         source.add(1000, 3, server("items", 1, inner.failing("no stock")).ok());
         source.add(1000, 2, server("items", 1, inner.failing("no stock")).failing("500"));
-        source.add(1000, 5, server("front", 1, client("front", 1, server("front", 1).named("inner"))));
+        source.add(
+                1000, 5, server("front", 1, client("front", 1, server("front", 1).named("inner"))));
         Call process = span("mails", SpanKind.SPAN_KIND_CONSUMER).named("inner");
-        source.add(1000, 4, span("mails", SpanKind.SPAN_KIND_CONSUMER, process, process).with("messaging.operation", "receive"));
-        source.add(1000, 1, span("polls", SpanKind.SPAN_KIND_CONSUMER).with("messaging.operation", "receive"));
-        source.add(1000, 1, span("batch", SpanKind.SPAN_KIND_CONSUMER, span("batch", SpanKind.SPAN_KIND_CONSUMER)));
+        source.add(
+                1000,
+                4,
+                span("mails", SpanKind.SPAN_KIND_CONSUMER, process, process)
+                        .with("messaging.operation", "receive"));
+        source.add(
+                1000,
+                1,
+                span("polls", SpanKind.SPAN_KIND_CONSUMER).with("messaging.operation", "receive"));
+        source.add(
+                1000,
+                1,
+                span(
+                        "batch",
+                        SpanKind.SPAN_KIND_CONSUMER,
+                        span("batch", SpanKind.SPAN_KIND_CONSUMER)));
         if (!storage.equals("scanned")) {
-            source.inBlocks(one -> storage.equals("split") && one.getScopeSpans(0).getSpans(0).getName().equals("inner") ? 1 : 0);
+            source.inBlocks(one ->
+                    storage.equals("split")
+                                    && one.getScopeSpans(0).getSpans(0).getName().equals("inner")
+                            ? 1
+                            : 0);
         }
 
         assertThat(source.map(ALL).nodes())
-                .extracting(ServiceMap.Node::name, ServiceMap.Node::requests, ServiceMap.Node::failed)
-                .containsExactlyInAnyOrder(tuple("items", 11L, 5L), tuple("front", 10L, 0L), tuple("mails", 8L, 0L), tuple("polls", 1L, 0L), tuple("batch", 2L, 0L));
+                .extracting(
+                        ServiceMap.Node::name, ServiceMap.Node::requests, ServiceMap.Node::failed)
+                .containsExactlyInAnyOrder(
+                        tuple("items", 11L, 5L),
+                        tuple("front", 10L, 0L),
+                        tuple("mails", 8L, 0L),
+                        tuple("polls", 1L, 0L),
+                        tuple("batch", 2L, 0L));
         assertThat(source.count("{ span:requestOutcome = `failed` }")).isEqualTo(5);
         assertThat(source.count("{ trace:outcome = `failed` }")).isEqualTo(5);
         assertThat(source.count("{ kind = server && name = `inner` }")).isEqualTo(16);
-        assertThat(groups()).extracting(Group::message, Group::failed).containsExactly(tuple("no stock", 5L));
+        assertThat(groups())
+                .extracting(Group::message, Group::failed)
+                .containsExactly(tuple("no stock", 5L));
     }
 
     @ParameterizedTest
@@ -75,7 +88,8 @@ class SpanMeaningsTest {
         "CLIENT, Not Modified, http.status_code, 304, ok",
         "CLIENT, the body is cut off, http.status_code, 200, failed",
         "CLIENT, too many redirects, http.status_code, 302, failed",
-        "SERVER, Broken pipe, error.type, org.apache.catalina.connector.ClientAbortException, cancelled",
+        "SERVER, Broken pipe, error.type, org.apache.catalina.connector.ClientAbortException,"
+            + " cancelled",
         "SERVER, Broken pipe, error.type, java.net.SocketException, failed",
         "SERVER, Broken pipe, error.type, shop.NoClientAbortException, failed",
         "SERVER, Invalid params, rpc.jsonrpc.error_code, -32602, refused",
@@ -83,8 +97,12 @@ class SpanMeaningsTest {
         "SERVER, Internal error, rpc.jsonrpc.error_code, -32603, failed",
         "SERVER, Server error, error.type, -32000, failed"
     })
-    void onlyOrdinaryAnswersSoftenTheStatusError(String kind, String message, String key, String value, String outcome) {
-        source.add(1000, 1, span("a", SpanKind.valueOf("SPAN_KIND_" + kind)).failing(message).with(key, value));
+    void onlyOrdinaryAnswersSoftenTheStatusError(
+            String kind, String message, String key, String value, String outcome) {
+        source.add(
+                1000,
+                1,
+                span("a", SpanKind.valueOf("SPAN_KIND_" + kind)).failing(message).with(key, value));
 
         assertThat(source.count("{ span:outcome = `" + outcome + "` }")).isOne();
     }
@@ -92,7 +110,8 @@ class SpanMeaningsTest {
     @Test
     void aClientThatHangsUpHidesNoOtherFailure() {
         Call download = server("media", 1).failing("Broken pipe");
-        String abort = "org.springframework.web.context.request.async.AsyncRequestNotUsableException";
+        String abort =
+                "org.springframework.web.context.request.async.AsyncRequestNotUsableException";
         source.add(1000, 1, thrown(download.ok(), abort, "").named("left"));
         source.add(1000, 1, thrown(thrown(download.ok(), "IllegalStateException", ""), abort, ""));
         source.add(1000, 1, thrown(download.with(STATUS, "503"), abort, ""));
@@ -107,16 +126,31 @@ class SpanMeaningsTest {
         "redis: nil, Internal Server Error, redis: nil",
         "connection refused, the template has no field, connection refused"
     })
-    void aRequestsOwnMessageOutranksOnlyAMissingValue(String ofCache, String ofRequest, String cause) throws Exception {
-        source.add(1000, 1, server("carts", 1, client("carts", 1).failing(ofCache)).failing(ofRequest).with(STATUS, "500"));
+    void aRequestsOwnMessageOutranksOnlyAMissingValue(
+            String ofCache, String ofRequest, String cause) throws Exception {
+        source.add(
+                1000,
+                1,
+                server("carts", 1, client("carts", 1).failing(ofCache))
+                        .failing(ofRequest)
+                        .with(STATUS, "500"));
 
         assertThat(causes()).containsExactly(cause);
     }
 
     @Test
     void aMissingValueFailsNoJob() {
-        source.add(1000, 2, span("jobs", SpanKind.SPAN_KIND_INTERNAL, client("jobs", 1).failing("redis: nil")));
-        source.add(1000, 1, span("jobs", SpanKind.SPAN_KIND_INTERNAL, client("jobs", 1).failing("redis is down")));
+        source.add(
+                1000,
+                2,
+                span("jobs", SpanKind.SPAN_KIND_INTERNAL, client("jobs", 1).failing("redis: nil")));
+        source.add(
+                1000,
+                1,
+                span(
+                        "jobs",
+                        SpanKind.SPAN_KIND_INTERNAL,
+                        client("jobs", 1).failing("redis is down")));
 
         assertThat(source.count("{ trace:outcome = `failed` }")).isOne();
     }
@@ -128,20 +162,41 @@ class SpanMeaningsTest {
         "SERVER, Pay, rpc.system, grpc, POST /rpc",
         "INTERNAL, tools/call, mcp.method.name, tools/call, POST /rpc"
     })
-    void aToolOrMethodThatIsServedNamesItsRequest(String kind, String name, String key, String value, String request) throws Exception {
-        Call method = span("desk", SpanKind.valueOf("SPAN_KIND_" + kind)).named(name).with(key, value).with("gen_ai.tool.name", "refund");
-        source.add(1000, 2, server("desk", 1, method.failing("the bank is down")).named("POST /rpc").ok());
+    void aToolOrMethodThatIsServedNamesItsRequest(
+            String kind, String name, String key, String value, String request) throws Exception {
+        Call method =
+                span("desk", SpanKind.valueOf("SPAN_KIND_" + kind))
+                        .named(name)
+                        .with(key, value)
+                        .with("gen_ai.tool.name", "refund");
+        source.add(
+                1000,
+                2,
+                server("desk", 1, method.failing("the bank is down")).named("POST /rpc").ok());
 
-        assertThat(groups().getFirst().roots()).extracting(root -> root.operation()).containsExactly(request);
+        assertThat(groups().getFirst().roots())
+                .extracting(root -> root.operation())
+                .containsExactly(request);
     }
 
     @Test
     void doublesCountOnlyWithoutAFraction() throws Exception {
         source.add(1000, 2, number(server("edge", 1), STATUS, 503));
         source.add(1000, 1, number(server("edge", 1), STATUS, 503.5));
-        source.add(1000, 1, server("edge", 1, number(client("edge", 1).with("server.address", "ldap"), "server.port", 8080)));
+        source.add(
+                1000,
+                1,
+                server(
+                        "edge",
+                        1,
+                        number(
+                                client("edge", 1).with("server.address", "ldap"),
+                                "server.port",
+                                8080)));
 
-        assertThat(groups()).extracting(Group::code, Group::failed).containsExactly(tuple("503", 2L));
+        assertThat(groups())
+                .extracting(Group::code, Group::failed)
+                .containsExactly(tuple("503", 2L));
         assertThat(source.count(groups().getFirst().query())).isEqualTo(2);
         assertThat(source.count("{ span:callTarget = `external:ldap:8080` }")).isOne();
     }
@@ -160,10 +215,18 @@ class SpanMeaningsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"context_length_exceeded, context_length_exceeded: HTTP 400 from llm", "_OTHER, HTTP 400 from llm", "400, HTTP 400 from llm"})
+    @CsvSource({
+        "context_length_exceeded, context_length_exceeded: HTTP 400 from llm",
+        "_OTHER, HTTP 400 from llm",
+        "400, HTTP 400 from llm"
+    })
     void aStatusCodeTakesTheReasonAboveIt(String type, String cause) throws Exception {
         Call post = client("bot", 1).with("server.address", "llm").with(STATUS, "400");
-        source.add(1000, 1, server("bot", 1, client("bot", 1, post).with("error.type", type)).with(STATUS, "500"));
+        source.add(
+                1000,
+                1,
+                server("bot", 1, client("bot", 1, post).with("error.type", type))
+                        .with(STATUS, "500"));
 
         assertThat(causes()).containsExactly(cause);
     }
@@ -171,8 +234,20 @@ class SpanMeaningsTest {
     @Test
     void anErrorHandlerThatRecordsAnErrorAgainIsNotItsCause() throws Exception {
         Call call = client("web", 1, server("bot", 1).failing("too long")).with(STATUS, "500");
-        Call handler = thrown(span("web", SpanKind.SPAN_KIND_INTERNAL, call), "Error", "upstream 500");
-        source.add(1000, 1, server("web", 1, handler, thrown(span("web", SpanKind.SPAN_KIND_INTERNAL), "Error", "upstream 500")).with(STATUS, "502"));
+        Call handler =
+                thrown(span("web", SpanKind.SPAN_KIND_INTERNAL, call), "Error", "upstream 500");
+        source.add(
+                1000,
+                1,
+                server(
+                                "web",
+                                1,
+                                handler,
+                                thrown(
+                                        span("web", SpanKind.SPAN_KIND_INTERNAL),
+                                        "Error",
+                                        "upstream 500"))
+                        .with(STATUS, "502"));
 
         assertThat(groups()).extracting(Group::message).containsExactly("too long");
     }
@@ -180,12 +255,22 @@ class SpanMeaningsTest {
     @Test
     void aLogRecordThatWasSavedAsAnEventOnlyExplainsAFailure() throws Exception {
         Call logging =
-                thrown(span("web", SpanKind.SPAN_KIND_INTERNAL).named("handler"), "RangeError", "too many")
-                        .with(span -> span.getEventsBuilder(0).addAttributesBuilder().setKey("log.severity_number").getValueBuilder().setIntValue(17));
+                thrown(
+                                span("web", SpanKind.SPAN_KIND_INTERNAL).named("handler"),
+                                "RangeError",
+                                "too many")
+                        .with(span ->
+                                span.getEventsBuilder(0)
+                                        .addAttributesBuilder()
+                                        .setKey("log.severity_number")
+                                        .getValueBuilder()
+                                        .setIntValue(17));
         source.add(1000, 1, server("web", 1, logging).with(STATUS, "500"));
 
         assertThat(source.count("{ name = `handler` && span:outcome = `ok` }")).isOne();
-        assertThat(groups()).extracting(Group::operation, Group::message).containsExactly(tuple("serve", "too many"));
+        assertThat(groups())
+                .extracting(Group::operation, Group::message)
+                .containsExactly(tuple("serve", "too many"));
         assertThat(source.count(groups().getFirst().query())).isOne();
     }
 
@@ -194,14 +279,24 @@ class SpanMeaningsTest {
     }
 
     private static Call number(Call call, String key, double value) {
-        return call.with(span -> span.addAttributesBuilder().setKey(key).getValueBuilder().setDoubleValue(value));
+        return call.with(span ->
+                span.addAttributesBuilder().setKey(key).getValueBuilder().setDoubleValue(value));
     }
 
     private static Call thrown(Call call, String type, String message) {
         return call.with(span -> {
-            var event = span.addEventsBuilder().setName("exception").setTimeUnixNano(span.getEndTimeUnixNano());
-            event.addAttributesBuilder().setKey("exception.type").getValueBuilder().setStringValue(type);
-            event.addAttributesBuilder().setKey("exception.message").getValueBuilder().setStringValue(message);
+            var event =
+                    span.addEventsBuilder()
+                            .setName("exception")
+                            .setTimeUnixNano(span.getEndTimeUnixNano());
+            event.addAttributesBuilder()
+                    .setKey("exception.type")
+                    .getValueBuilder()
+                    .setStringValue(type);
+            event.addAttributesBuilder()
+                    .setKey("exception.message")
+                    .getValueBuilder()
+                    .setStringValue(message);
         });
     }
 

@@ -319,7 +319,7 @@ public final class CallCounts {
                 calls[number] = histogramOf(new Group(type.service(), type.call(), each));
             }
             if (requestOf(type) != null) {
- requests[number] = histogramOf(new Group(type.service(), requestOf(type), each));
+                requests[number] = histogramOf(new Group(type.service(), requestOf(type), each));
             }
         }
     }
@@ -391,8 +391,14 @@ public final class CallCounts {
                 SpanDimensions child = orphan.span().type();
                 if (child.continuesRequestOf(parent.type())) {
                     replaceRequest(orphan.span(), null, spec, ofChild);
-                    if (child.request() != null && child.request() != SpanOutcome.OK && recounted.add(parent)) {
-                        replaceRequest(parent, child.request().worse(parent.type().outcome()), spec, ofParent);
+                    if (child.request() != null
+                            && child.request() != SpanOutcome.OK
+                            && recounted.add(parent)) {
+                        replaceRequest(
+                                parent,
+                                child.request().worse(parent.type().outcome()),
+                                spec,
+                                ofParent);
                     }
                 } else if (parent.type().receivesFor(child) && recounted.add(parent)) {
                     replaceRequest(parent, null, spec, ofParent);
@@ -405,7 +411,7 @@ public final class CallCounts {
                 boolean isOpen = target != null && target.kind() != CallTarget.Kind.SERVICE;
                 if (spec.covers(orphan.span().second())) {
                     addAnswer(parent.type(), isOpen ? target : null, orphan.span(), ofParent);
- // A sidecar proxy's only span was counted as a call to an unknown target.
+                    // A sidecar proxy's only span was counted as a call to an unknown target.
                     // Subtract that call, now that the span turns out to answer another service.
                     if (child.call() != null
                             && child.call().target().equals(UNKNOWN)
@@ -439,7 +445,10 @@ public final class CallCounts {
                     new Group(type.service(), type.call(), before),
                     new Group(type.service(), whole.call(number), after),
                     span.duration());
-            replace(new Group(type.service(), requestOf(type), before), new Group(type.service(), requestOf(whole.request(number)), after), 0);
+            replace(
+                    new Group(type.service(), requestOf(type), before),
+                    new Group(type.service(), requestOf(whole.request(number)), after),
+                    0);
         }
     }
 
@@ -462,11 +471,15 @@ public final class CallCounts {
     }
 
     /** Gives the request of a span another outcome, or with null, takes it back. */
-    private void replaceRequest(BoundarySpan span, SpanOutcome outcome, CountSpec spec, double weight) {
+    private void replaceRequest(
+            BoundarySpan span, SpanOutcome outcome, CountSpec spec, double weight) {
         SpanDimensions type = span.type();
         double each = weight * type.adjustedCount();
         if (weight != 0 && spec.covers(span.second()) && requestOf(type) != null) {
-            replace(new Group(type.service(), requestOf(type), each), new Group(type.service(), requestOf(outcome), each), 0);
+            replace(
+                    new Group(type.service(), requestOf(type), each),
+                    new Group(type.service(), requestOf(outcome), each),
+                    0);
         }
     }
 

@@ -151,12 +151,17 @@ final class Dictionary {
         SpanKind kind = KINDS.get(spanTypes.getInt(KIND, row));
         int request = (flags >> REQUEST_SHIFT) & 7;
         if (request == 0) {
-            boolean isEntry = (flags & ROOT) != 0 || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
-            request = isEntry && kind != SpanKind.CLIENT ? spanTypes.getInt(OUTCOME, row) + 1 : NO_REQUEST;
+            boolean isEntry =
+                    (flags & ROOT) != 0 || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
+            request =
+                    isEntry && kind != SpanKind.CLIENT
+                            ? spanTypes.getInt(OUTCOME, row) + 1
+                            : NO_REQUEST;
         }
         return new SpanDimensions(
                 text(spanTypes.getInt(SERVICE, row)),
-                text(spanTypes.getInt(OPERATION, row)), kind,
+                text(spanTypes.getInt(OPERATION, row)),
+                kind,
                 OUTCOMES.get(spanTypes.getInt(OUTCOME, row)),
                 (flags & ROOT) != 0,
                 (flags & SUCCESS) != 0,
@@ -178,7 +183,8 @@ final class Dictionary {
                 (flags & PROBE) != 0,
                 ROLES.get((flags >> PROXY_SHIFT) & 7),
                 (flags & SKIPPED_SIDECAR) != 0,
-                PROTOCOLS.get((flags >> PROTOCOL_SHIFT) & 3), request == NO_REQUEST ? null : OUTCOMES.get(request - 1));
+                PROTOCOLS.get((flags >> PROTOCOL_SHIFT) & 3),
+                request == NO_REQUEST ? null : OUTCOMES.get(request - 1));
     }
 
     private ErrorType decodeErrorType(int number) {
@@ -295,7 +301,11 @@ final class Dictionary {
                                     | (type.isWeightOfTrace() ? WEIGHT_OF_TRACE : 0)
                                     | (type.isUnsampled() ? UNSAMPLED : 0)
                                     | (type.protocol().ordinal() << PROTOCOL_SHIFT)
-                                    | ((type.request() == null ? NO_REQUEST : type.request().ordinal() + 1) << REQUEST_SHIFT) | (type.isProbe() ? PROBE : 0)
+                                    | ((type.request() == null
+                                                    ? NO_REQUEST
+                                                    : type.request().ordinal() + 1)
+                                            << REQUEST_SHIFT)
+                                    | (type.isProbe() ? PROBE : 0)
                                     | (type.isSkippedSidecar() ? SKIPPED_SIDECAR : 0)
                                     | (type.proxy().ordinal() << PROXY_SHIFT))
                     .set(ENVIRONMENT, name(type.deployment().environment()))

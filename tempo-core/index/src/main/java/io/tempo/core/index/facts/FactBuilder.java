@@ -93,7 +93,8 @@ final class FactBuilder {
                     false,
                     ProxyRole.NONE,
                     false,
-                    SpanDimensions.Protocol.OTHER, null);
+                    SpanDimensions.Protocol.OTHER,
+                    null);
 
     private final TraceTable table;
     private final int[] firstSpan;

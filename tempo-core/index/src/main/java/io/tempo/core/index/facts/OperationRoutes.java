@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.function.IntToLongFunction;
 
 /**
- * The {@link BodyOperations} of a table that count as routes. Clients choose their names, so
- * only a service's most frequent ones do. The requests of the others keep their server span's name.
+ * The {@link BodyOperations} of a table that count as routes. Clients choose their names, so only a
+ * service's most frequent ones do. The requests of the others keep their server span's name.
  */
 final class OperationRoutes {
 

@@ -281,7 +281,9 @@ public final class RouteWalk {
             next[span] = next[entries[span]];
             next[entries[span]] = span;
         }
-        if (type.protocol() == Protocol.BODY_OPERATION && types[entries[span]].kind() == SpanKind.SERVER && routes[entries[span]] == entries[span]) {
+        if (type.protocol() == Protocol.BODY_OPERATION
+                && types[entries[span]].kind() == SpanKind.SERVER
+                && routes[entries[span]] == entries[span]) {
             routes[entries[span]] = span;
         }
         // A job that spends only a part of its time in a long RPC is still timed.

@@ -46,7 +46,8 @@ public record SpanDimensions(
         boolean isProbe,
         ProxyRole proxy,
         boolean isSkippedSidecar,
-        Protocol protocol, SpanOutcome request) {
+        Protocol protocol,
+        SpanOutcome request) {
 
     /** A connection that lasts this long may be meant to stay open. */
     static final long STREAM_NANOS = 120_000_000_000L;
@@ -113,11 +114,17 @@ public record SpanDimensions(
 
     /** Returns whether the spans belong to the request of a parent in another fragment. */
     public boolean continuesRequestOf(SpanDimensions parent) {
-        return kind == SpanKind.SERVER && parent.kind == kind && service.equals(parent.service) && !parent.proxy.isSidecar();
+        return kind == SpanKind.SERVER
+                && parent.kind == kind
+                && service.equals(parent.service)
+                && !parent.proxy.isSidecar();
     }
 
     /** Returns whether the spans only receive the message of a child in another fragment. */
     public boolean receivesFor(SpanDimensions child) {
-        return isPoll && kind == SpanKind.CONSUMER && child.kind == kind && service.equals(child.service);
+        return isPoll
+                && kind == SpanKind.CONSUMER
+                && child.kind == kind
+                && service.equals(child.service);
     }
 }

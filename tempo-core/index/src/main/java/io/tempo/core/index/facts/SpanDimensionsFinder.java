@@ -152,7 +152,9 @@ final class SpanDimensionsFinder {
                         | (sidecars.skipped().get(span) ? 1 << 15 : 0)
                         | proxy.ordinal() << 16
                         | protocolOf(span).ordinal() << 19
-                        | (weights.isUnsampled(span) ? 1 << 21 : 0) | (followsSidecar(span, kind) ? 1 << 22 : 0) | requests.ids()[span] << 23;
+                        | (weights.isUnsampled(span) ? 1 << 21 : 0)
+                        | (followsSidecar(span, kind) ? 1 << 22 : 0)
+                        | requests.ids()[span] << 23;
         long hash = mix(0, services.idOf(span), operations.idOf(span));
         hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameList.NONE);
         if (target != NameList.NONE) {
@@ -207,7 +209,8 @@ final class SpanDimensionsFinder {
                 isProbe(span, kind, proxy),
                 proxy,
                 sidecars.skipped().get(span),
-                protocolOf(span), requestOf(span, kind));
+                protocolOf(span),
+                requestOf(span, kind));
     }
 
     private SpanOutcome requestOf(int span, SpanKind kind) {
@@ -220,7 +223,9 @@ final class SpanDimensionsFinder {
 
     /** A sidecar may have its application's name. The map skips it, and needs the span below. */
     private boolean followsSidecar(int span, SpanKind kind) {
-        return kind == SpanKind.SERVER && parents[span] >= 0 && sidecars.skipped().get(parents[span]);
+        return kind == SpanKind.SERVER
+                && parents[span] >= 0
+                && sidecars.skipped().get(parents[span]);
     }
 
     private SpanDimensions.Protocol protocolOf(int span) {

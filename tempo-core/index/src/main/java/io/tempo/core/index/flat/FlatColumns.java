@@ -55,7 +55,9 @@ final class FlatColumns {
                     StringField.SPAN_TRACE_STATE,
                     "traceState",
                     StringField.SPAN_OUTCOME,
-                    "outcome", StringField.SPAN_REQUEST_OUTCOME, "requestOutcome",
+                    "outcome",
+                    StringField.SPAN_REQUEST_OUTCOME,
+                    "requestOutcome",
                     NumberField.SPAN_NESTED_SET_PARENT,
                     "nestedSetParent");
 

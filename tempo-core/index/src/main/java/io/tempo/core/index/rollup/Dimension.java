@@ -71,7 +71,15 @@ record Dimension(Type type, FieldExpression expression, String text) {
 
     /** Returns the source column of the span name or an outcome; empty for other dimensions. */
     Optional<StringField> texts() {
-        return Optional.ofNullable(Map.of(NAME, StringField.SPAN_NAME, OUTCOME, StringField.SPAN_OUTCOME, REQUEST_OUTCOME, StringField.SPAN_REQUEST_OUTCOME).get(this));
+        return Optional.ofNullable(
+                Map.of(
+                                NAME,
+                                StringField.SPAN_NAME,
+                                OUTCOME,
+                                StringField.SPAN_OUTCOME,
+                                REQUEST_OUTCOME,
+                                StringField.SPAN_REQUEST_OUTCOME)
+                        .get(this));
     }
 
     /** The placeholder value in a tier that has dropped this dimension. */

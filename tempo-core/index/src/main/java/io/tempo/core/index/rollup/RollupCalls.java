@@ -3,7 +3,6 @@ package io.tempo.core.index.rollup;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.model.SpanOutcome;
-
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.io.IOException;

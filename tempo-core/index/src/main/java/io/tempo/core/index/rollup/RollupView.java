@@ -57,7 +57,10 @@ enum RollupView {
             List.of(
                     SERVICE,
                     FULL_SERVICE,
-                    STATUS, OUTCOME, Dimension.REQUEST_OUTCOME, KIND,
+                    STATUS,
+                    OUTCOME,
+                    Dimension.REQUEST_OUTCOME,
+                    KIND,
                     ROOT,
                     NAME,
                     Dimension.OPERATION,

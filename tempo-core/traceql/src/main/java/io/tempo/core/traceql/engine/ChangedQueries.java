@@ -37,7 +37,12 @@ public final class ChangedQueries {
     public static final int REVISION = 2;
 
     private static final Set<Intrinsic> COMPUTED =
-            Set.of(Intrinsic.SPAN_OUTCOME, Intrinsic.TRACE_OUTCOME, Intrinsic.OPERATION, Intrinsic.CALL_TARGET, Intrinsic.CALL_OUTCOME);
+            Set.of(
+                    Intrinsic.SPAN_OUTCOME,
+                    Intrinsic.TRACE_OUTCOME,
+                    Intrinsic.OPERATION,
+                    Intrinsic.CALL_TARGET,
+                    Intrinsic.CALL_OUTCOME);
 
     private ChangedQueries() {}
 
@@ -57,14 +62,18 @@ public final class ChangedQueries {
         return revisions;
     }
 
-    /** Revision 2 has other rules for outcomes, and for the names of operations and dependencies. */
+    /**
+     * Revision 2 has other rules for outcomes, and for the names of operations and dependencies.
+     */
     private static boolean hasComputedName(FieldExpression expression) {
         return switch (expression) {
-            case BinaryOperation both -> hasComputedName(both.left()) || hasComputedName(both.right());
+            case BinaryOperation both ->
+                    hasComputedName(both.left()) || hasComputedName(both.right());
             case UnaryOperation unary -> hasComputedName(unary.operand());
             case Exists exists -> hasComputedName(exists.operand());
             case NotExists not -> hasComputedName(not.operand());
-            case FieldExpression.IntrinsicField(Intrinsic intrinsic, _) -> COMPUTED.contains(intrinsic);
+            case FieldExpression.IntrinsicField(Intrinsic intrinsic, _) ->
+                    COMPUTED.contains(intrinsic);
             case Attribute _, Literal _, Words _ -> false;
         };
     }

@@ -68,14 +68,21 @@ final class ChangedQueriesTest {
                 "{ span.vip = true || status = error }",
                 "{ span.vip } || { status = error }",
                 "{ (span.vip && kind = server) || !(span.n > 1) || span.x = nil }",
-                "{ span.vip && status = error }", "{ span:service = `a` && span.outcome = `failed` }"
+                "{ span.vip && status = error }",
+                "{ span:service = `a` && span.outcome = `failed` }"
             })
     void otherAlternativesFindTheSame(String query) {
         assertThat(revisions(query)).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"{ span:outcome = `failed` }", "{ } > { !(trace:outcome = `ok`) }", "{ } | by(span:operation) | count() > 1", "{ span:callTarget != nil }"})
+    @ValueSource(
+            strings = {
+                "{ span:outcome = `failed` }",
+                "{ } > { !(trace:outcome = `ok`) }",
+                "{ } | by(span:operation) | count() > 1",
+                "{ span:callTarget != nil }"
+            })
     void outcomesAndNamesChangedInRevision2(String query) {
         assertThat(revisions(query)).containsExactly(2);
     }

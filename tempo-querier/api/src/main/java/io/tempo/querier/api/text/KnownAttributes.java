@@ -43,7 +43,7 @@ public final class KnownAttributes {
                     List.of("net.peer.name", "net.host.name", "server.address"),
                     List.of("net.peer.port", "net.host.port", "server.port"),
                     List.of("peer.service", "service.peer.name", "server.service.name"),
- List.of("messaging.system", "messaging.system.name"),
+                    List.of("messaging.system", "messaging.system.name"),
                     List.of("enduser.id", "user.id"));
 
     private final Map<String, Set<Scope>> scopesByKey = new TreeMap<>();

@@ -102,7 +102,9 @@ final class AttributePlanCodec {
             }
             for (int i = 0; i < calls.size() && !in.isAtEnd(); i++) {
                 Calls one = calls.get(i);
-                calls.set(i, new Calls(one.finding(), one.bad().within(in.readString()), one.example()));
+                calls.set(
+                        i,
+                        new Calls(one.finding(), one.bad().within(in.readString()), one.example()));
             }
             return new AttributePlan(calls, groups);
         } catch (IOException e) {

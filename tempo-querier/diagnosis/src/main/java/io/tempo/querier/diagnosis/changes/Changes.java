@@ -264,7 +264,9 @@ public final class Changes {
             Optional<AffectedCalls> affected = AffectedCalls.of(sides.session(), first);
             Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
             if (affected.isPresent() && example.isPresent()) {
-                examined.add(new AttributePlan.Calls(i, affected.get().calls().within(scopeOf(first)), example.get()));
+                examined.add(
+                        new AttributePlan.Calls(
+                                i, affected.get().calls().within(scopeOf(first)), example.get()));
             }
         }
         return examined;

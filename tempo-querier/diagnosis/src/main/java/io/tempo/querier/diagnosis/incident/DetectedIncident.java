@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * @param end the first second after the fault's last time step; if it is ongoing, the end of the
  *     queried time range
  */
-record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing, long rangeEnd) {
+record DetectedIncident(
+        Fault fault, SeriesSet series, long start, long end, boolean isOngoing, long rangeEnd) {
 
     /**
      * If no later requests show that an anomaly is over, it counts as ongoing for this many time
@@ -80,9 +81,14 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         int to = steps.getMax();
         // A fault covers its first and last step only in part, too little to stand out there.
         TimeSeries strays = newFailures(fault, series, from - 1);
-        long start = grid.second(strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1) ? from - 1 : from);
+        long start =
+                grid.second(
+                        strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1)
+                                ? from - 1
+                                : from);
         long last = grid.second(strays.stored(to, to + 1) > 0 && !grid.isCoarse(to) ? to + 1 : to);
-        boolean isOngoing = fault.phases().stream().anyMatch(phase -> goesOn(phase, grid, rangeEnd));
+        boolean isOngoing =
+                fault.phases().stream().anyMatch(phase -> goesOn(phase, grid, rangeEnd));
         long end = isOngoing ? Math.max(start + 1, rangeEnd) : last;
         boolean isOutage =
                 worst instanceof ErrorAnomaly errors
@@ -90,7 +96,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         && errors.inside().value() >= MOST;
         // After a day, a change is the new baseline.
         return end - start >= TimeGrid.DAY_SECONDS && !isOutage
-                ? new DetectedIncident(fault, series, start, start + TimeGrid.DAY_SECONDS, false, rangeEnd)
+                ? new DetectedIncident(
+                        fault, series, start, start + TimeGrid.DAY_SECONDS, false, rangeEnd)
                 : new DetectedIncident(fault, series, start, end, isOngoing, rangeEnd);
     }
 
@@ -104,19 +111,25 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         key ->
                                 worst.kind() == Anomaly.Kind.FAILURES
                                         && key.kind() == SeriesKey.Kind.FAILURES
-                                        && (worst.keys().contains(key) || (!peer.isEmpty() && key.peer().equals(peer)))
-                                        && series.of(key).stored(step - TimeGrid.SLICE, step) == 0));
+                                        && (worst.keys().contains(key)
+                                                || (!peer.isEmpty() && key.peer().equals(peer)))
+                                        && series.of(key).stored(step - TimeGrid.SLICE, step)
+                                                == 0));
     }
 
     private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
-        int last = phase.main().filter(Anomaly::isHarmful).mapToInt(Anomaly::to).max().orElseThrow();
-        long uncertain = (long) (UNCERTAIN_STEPS + phase.worst().period().slack()) * grid.stepSeconds();
+        int last =
+                phase.main().filter(Anomaly::isHarmful).mapToInt(Anomaly::to).max().orElseThrow();
+        long uncertain =
+                (long) (UNCERTAIN_STEPS + phase.worst().period().slack()) * grid.stepSeconds();
         return !phase.worst().isOver() && grid.second(last) + uncertain > rangeEnd;
     }
 
     /** Returns the incidents that the phases of an outage would be; otherwise only this one. */
     List<DetectedIncident> phases() {
-        return fault.phases().size() == 1 ? List.of(this) : fault.phases().stream().map(phase -> of(phase, series, rangeEnd)).toList();
+        return fault.phases().size() == 1
+                ? List.of(this)
+                : fault.phases().stream().map(phase -> of(phase, series, rangeEnd)).toList();
     }
 
     /** Returns the incident of some of the {@link #phases}, which the first of them leads. */
@@ -218,7 +231,9 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
      */
     boolean succeeds(IncidentId id) {
         return Stream.concat(fault.phases().stream(), fault.anomalies().stream().map(fault::alone))
-                .anyMatch(part -> new DetectedIncident(part, series, start, end, isOngoing, rangeEnd).hasCauseOf(id));
+                .anyMatch(part ->
+                        new DetectedIncident(part, series, start, end, isOngoing, rangeEnd)
+                                .hasCauseOf(id));
     }
 
     private IncidentId idIn(String environment) {
@@ -264,7 +279,10 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
 
     /** Returns whether the incident may continue beyond the time that was read. */
     boolean isCutOff() {
-        return isOngoing && fault.phases().stream().anyMatch(one -> one.worst().to() + UNCERTAIN_STEPS >= series.grid().steps());
+        return isOngoing
+                && fault.phases().stream()
+                        .anyMatch(
+                                one -> one.worst().to() + UNCERTAIN_STEPS >= series.grid().steps());
     }
 
     /**
@@ -282,7 +300,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                     case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
                     case SilenceAnomaly _ -> series.sum(worst.keys());
                 };
-        return worst.isOver() || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS;
+        return worst.isOver()
+                || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS;
     }
 
     /** Returns whether this incident has the culprit of an earlier one, and soon follows it. */

@@ -329,10 +329,21 @@ final class ErrorClaims {
                                 - inTime(rates.of(service, error)));
     }
 
-    /** Returns how many requests the series count as failed by an anomaly's errors, in any route. */
+    /**
+     * Returns how many requests the series count as failed by an anomaly's errors, in any route.
+     */
     double failuresInSeries(Anomaly anomaly) {
-        Set<String> errors = anomaly.keys().stream().map(SeriesKey::error).collect(Collectors.toSet());
-        return inTime(incident.series().sum(incident.series().keysOf(anomaly.subject().service(), key -> key.kind() == SeriesKey.Kind.FAILURES && errors.contains(key.error()))));
+        Set<String> errors =
+                anomaly.keys().stream().map(SeriesKey::error).collect(Collectors.toSet());
+        return inTime(
+                incident.series()
+                        .sum(
+                                incident.series()
+                                        .keysOf(
+                                                anomaly.subject().service(),
+                                                key ->
+                                                        key.kind() == SeriesKey.Kind.FAILURES
+                                                                && errors.contains(key.error()))));
     }
 
     private double inTime(TimeSeries errors) {

@@ -88,9 +88,13 @@ final class ErrorDescriber {
     }
 
     /** Leaves out the requests that handled the error, as the incident's count does. */
-    private String affectedQuery(List<String> ids, List<ErrorReport.Group> shown, ErrorAnomaly cause) throws InterruptedException {
+    private String affectedQuery(
+            List<String> ids, List<ErrorReport.Group> shown, ErrorAnomaly cause)
+            throws InterruptedException {
         DiagnosisFilter spans = filteredTraces.filter().withQuery(assignment().queryOf(ids));
-        return failedOf(shown, cause) > 0 && areHandled(shown) ? spans.keptSpans("{ trace:outcome = \"failed\" }", "").query() : spans.query();
+        return failedOf(shown, cause) > 0 && areHandled(shown)
+                ? spans.keptSpans("{ trace:outcome = \"failed\" }", "").query()
+                : spans.query();
     }
 
     private static boolean areHandled(List<ErrorReport.Group> groups) {
@@ -102,7 +106,8 @@ final class ErrorDescriber {
      * fragment of a trace alone, so a callee's error counts as a failure even if its caller, in
      * another block, retried with success. One attempt of each such request is taken off.
      */
-    OptionalDouble estimatedRate(ErrorAnomaly measured, boolean isUnfiltered) throws InterruptedException {
+    OptionalDouble estimatedRate(ErrorAnomaly measured, boolean isUnfiltered)
+            throws InterruptedException {
         List<ErrorReport.Group> groups = assignment().groupsOf(measured);
         if (!measured.fails() || !areHandled(groups)) {
             return OptionalDouble.empty();
@@ -112,10 +117,17 @@ final class ErrorDescriber {
             return OptionalDouble.of(share.errorRate());
         }
         double inFragments = assignment().failuresInSeries(measured);
-        double handled = inFragments - (double) groups.stream().mapToLong(ErrorReport.Group::failed).sum();
+        double handled =
+                inFragments - (double) groups.stream().mapToLong(ErrorReport.Group::failed).sum();
         // A request at either end of the time may count in only one of the two.
         return handled > 2
-                ? OptionalDouble.of(Math.clamp((share.bad().calls() - handled / inFragments * share.bad().requests()) / share.all().requests(), 0, 1))
+                ? OptionalDouble.of(
+                        Math.clamp(
+                                (share.bad().calls()
+                                                - handled / inFragments * share.bad().requests())
+                                        / share.all().requests(),
+                                0,
+                                1))
                 : OptionalDouble.empty();
     }
 

@@ -73,7 +73,10 @@ final class Fault {
             return first;
         }
         Fault merged = first.alone(first.worst());
-        phases.stream().flatMap(one -> one.anomalies.stream()).skip(1).forEach(merged.anomalies::add);
+        phases.stream()
+                .flatMap(one -> one.anomalies.stream())
+                .skip(1)
+                .forEach(merged.anomalies::add);
         merged.phases = List.copyOf(phases);
         return merged;
     }
@@ -246,7 +249,9 @@ final class Fault {
             return false;
         }
         // No fault of the application explains why a service that answers sends no spans.
-        if (next instanceof SilenceAnomaly unexported && unexported.isAnswering() && !(worst instanceof SilenceAnomaly)) {
+        if (next instanceof SilenceAnomaly unexported
+                && unexported.isAnswering()
+                && !(worst instanceof SilenceAnomaly)) {
             return false;
         }
         if (worst.kind() == Anomaly.Kind.BLACKOUT) {

@@ -35,7 +35,7 @@ final class IncidentChart {
      * Returns the chart from before the fault's first occurrence to the last step that was read.
      */
     static IncidentReport.Chart of(RatedIncident incident, Anomaly measured, boolean isEstimate) {
- SeriesSet series = incident.detected().series();
+        SeriesSet series = incident.detected().series();
         TimeGrid grid = series.grid();
         long start = incident.first().start();
         long lead = Math.max(LEAD_SECONDS, (incident.detected().end() - start) / 4);
@@ -54,7 +54,11 @@ final class IncidentChart {
             values.add(value == null ? null : ReportNumbers.rounded(value));
         }
         return new IncidentReport.Chart(
-                measure.title + (isEstimate ? " (estimated)" : ""), measure.unit, 1000 * first, 1000 * step, values);
+                measure.title + (isEstimate ? " (estimated)" : ""),
+                measure.unit,
+                1000 * first,
+                1000 * step,
+                values);
     }
 
     private static Measure measureOf(Anomaly anomaly, SeriesSet series) {

@@ -63,7 +63,8 @@ final class IncidentDescriber {
      *
      * @param isUnfiltered whether these are all traces of its environment
      */
-    Optional<Incident> incident(IncidentReport.Comparison compared, boolean isUnfiltered) throws InterruptedException {
+    Optional<Incident> incident(IncidentReport.Comparison compared, boolean isUnfiltered)
+            throws InterruptedException {
         boolean withAttributes = details.contains(Detail.ATTRIBUTES);
         UnaryOperator<String> messages =
                 details.contains(Detail.MASKED_MESSAGE)
@@ -83,10 +84,17 @@ final class IncidentDescriber {
                 : Optional.of(incident(findings.get(), compared, isUnfiltered));
     }
 
-    private Incident incident(Findings found, IncidentReport.Comparison compared, boolean isUnfiltered)
+    private Incident incident(
+            Findings found, IncidentReport.Comparison compared, boolean isUnfiltered)
             throws InterruptedException {
-        OptionalDouble estimate = found.measured() instanceof ErrorAnomaly measured ? errors.estimatedRate(measured, isUnfiltered) : OptionalDouble.empty();
-        IncidentText.Figure figure = estimate.isPresent() ? wording.errorRate((ErrorAnomaly) found.measured(), estimate) : wording.figure(found.measured());
+        OptionalDouble estimate =
+                found.measured() instanceof ErrorAnomaly measured
+                        ? errors.estimatedRate(measured, isUnfiltered)
+                        : OptionalDouble.empty();
+        IncidentText.Figure figure =
+                estimate.isPresent()
+                        ? wording.errorRate((ErrorAnomaly) found.measured(), estimate)
+                        : wording.figure(found.measured());
         String environment = detected.series().environment().orElse("");
         String title = IncidentText.inEnvironment(environment, found.title());
         Findings.Spans spans = found.spans();
@@ -118,7 +126,9 @@ final class IncidentDescriber {
                 detected.inEnvironment(spans.affectedQuery()),
                 spans.example(),
                 compared,
-                details.contains(Detail.CHART) ? IncidentChart.of(rated, found.measured(), estimate.isPresent()) : null);
+                details.contains(Detail.CHART)
+                        ? IncidentChart.of(rated, found.measured(), estimate.isPresent())
+                        : null);
     }
 
     /** Makes the times more precise than a step, from the first and last affected request. */
@@ -157,20 +167,30 @@ final class IncidentDescriber {
     }
 
     /**
-     * Describes the consequences of the fault: its other phases, a route that is even slower than the incident's own
-     * number says, and the worst anomaly of each other service or dependency, unless it only
-     * repeats the cause or its figure, or is an error that whole traces do not confirm.
+     * Describes the consequences of the fault: its other phases, a route that is even slower than
+     * the incident's own number says, and the worst anomaly of each other service or dependency,
+     * unless it only repeats the cause or its figure, or is an error that whole traces do not
+     * confirm.
      */
     private List<String> consequences(Anomaly cause, Anomaly measured) throws InterruptedException {
         List<String> lines = new ArrayList<>();
-        for (DetectedIncident phase : detected.phases().stream().skip(1).sorted(Comparator.comparingLong(DetectedIncident::start)).toList()) {
+        for (DetectedIncident phase :
+                detected.phases().stream()
+                        .skip(1)
+                        .sorted(Comparator.comparingLong(DetectedIncident::start))
+                        .toList()) {
             Anomaly own = phase.cause();
-            if (lines.size() < MAX_CONSEQUENCES && !own.equals(cause) && (!(own instanceof ErrorAnomaly) || errors.isConfirmed(own))) {
+            if (lines.size() < MAX_CONSEQUENCES
+                    && !own.equals(cause)
+                    && (!(own instanceof ErrorAnomaly) || errors.isConfirmed(own))) {
                 lines.add(wording.phase(phase.fault().inOneRoute(own, Anomaly.class)));
             }
         }
         if (measured instanceof DelayAnomaly delay) {
-            fault.slowerThan(delay).filter(_ -> lines.size() < MAX_CONSEQUENCES).map(wording::slowerRoute).ifPresent(lines::add);
+            fault.slowerThan(delay)
+                    .filter(_ -> lines.size() < MAX_CONSEQUENCES)
+                    .map(wording::slowerRoute)
+                    .ifPresent(lines::add);
         }
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())

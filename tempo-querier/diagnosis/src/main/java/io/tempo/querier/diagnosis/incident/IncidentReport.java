@@ -117,7 +117,8 @@ public record IncidentReport(
      */
     public record Impact(
             double before,
-            double inside,  long requests,
+            double inside,
+            long requests,
             boolean estimated,
             List<ErrorReport.Root> routes) {}
 

@@ -125,10 +125,11 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         String name = nameOf(suspect);
         boolean blamesCallee = !suspect.equals(CallGraph.service(cause.subject().service()));
         // The message of an error that has only a code names the callee, as the title does.
-        String text = blamesCallee ? CALLEE_IN_MESSAGE.matcher(message).replaceFirst("$1") : message;
+        String text =
+                blamesCallee ? CALLEE_IN_MESSAGE.matcher(message).replaceFirst("$1") : message;
         String with = text.isBlank() ? "" : " with “" + cut(text, MAX_MESSAGE) + "”";
         if (blamesCallee) {
- if (REFUSED.matcher(textOf(group)).find()) {
+            if (REFUSED.matcher(textOf(group)).find()) {
                 return name + " refuses connections";
             }
             if (NOT_FOUND.matcher(textOf(group)).find()) {
@@ -204,7 +205,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                     + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
         }
         if (silence.isAnswering()) {
-            return ownerOf(silence) + (isOngoing ? " answers, but sends " : " answered, but sent ") + (isTotal ? "no" : "hardly any") + " spans";
+            return ownerOf(silence)
+                    + (isOngoing ? " answers, but sends " : " answered, but sent ")
+                    + (isTotal ? "no" : "hardly any")
+                    + " spans";
         }
         String subject = silence.isBlackout() ? "Every service" : ownerOf(silence);
         return subject
@@ -242,12 +246,14 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
             return shown(producer) + " sent " + ReportNumbers.count(total, "message");
         }
         double missing = silences.stream().mapToDouble(one -> one.missingBefore(end)).sum();
-        return (silence.isAnswering() ? "the spans of " : "") + "about %s are missing".formatted(
-                        ReportNumbers.count(
-                                new Count(missing, missing).rounded(),
-                                silence.subject().kind() != SeriesKey.Kind.REQUESTS
-                                        ? "message"
-                                        : silence.isBlackout() ? "call" : "request"));
+        return (silence.isAnswering() ? "the spans of " : "")
+                + "about %s are missing"
+                        .formatted(
+                                ReportNumbers.count(
+                                        new Count(missing, missing).rounded(),
+                                        silence.subject().kind() != SeriesKey.Kind.REQUESTS
+                                                ? "message"
+                                                : silence.isBlackout() ? "call" : "request"));
     }
 
     /**
@@ -285,12 +291,15 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     /** Returns the figure of errors, with an estimate in place of their rate if there is one. */
     Figure errorRate(ErrorAnomaly errors, OptionalDouble estimate) {
- double inside = estimate.orElse(errors.inside().errorRate());
+        double inside = estimate.orElse(errors.inside().errorRate());
         String route = errors.subject().route();
         double before = errors.hasBaseline() ? errors.before().errorRate() : 0;
         return new Figure(
-                before, inside, (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
-                        + (estimate.isPresent() ? "about " : "") + ReportNumbers.percent(inside)
+                before,
+                inside,
+                (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
+                        + (estimate.isPresent() ? "about " : "")
+                        + ReportNumbers.percent(inside)
                         + " of "
                         + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
                         + ownerOf(errors));
@@ -330,14 +339,21 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                     case DelayAnomaly delay -> delay(delay, graph.suspectOf(delay.subject()));
                     case ErrorAnomaly errors ->
                             ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
-                    case SilenceAnomaly silence -> ownerOf(silence) + (silence.isAnswering() ? " answers, but sends no spans" : " gets less work");
+                    case SilenceAnomaly silence ->
+                            ownerOf(silence)
+                                    + (silence.isAnswering()
+                                            ? " answers, but sends no spans"
+                                            : " gets less work");
                 };
         return what + ": " + figure(anomaly).text();
     }
 
     /** Describes in one line another phase of an outage than the one in its title. */
     String phase(Anomaly anomaly) {
-        return "From " + TIME.format(Instant.ofEpochSecond(anomaly.period().startSecond())) + ", " + consequence(anomaly);
+        return "From "
+                + TIME.format(Instant.ofEpochSecond(anomaly.period().startSecond()))
+                + ", "
+                + consequence(anomaly);
     }
 
     /**

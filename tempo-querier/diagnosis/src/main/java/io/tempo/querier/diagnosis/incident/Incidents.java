@@ -197,8 +197,8 @@ public final class Incidents {
 
     /**
      * Returns a report with the incident that has the given id, or an empty report. The start of an
-     * ongoing incident may still move, so the nearest incident with the same cause is taken,
-     * or else the one of which it has become a part.
+     * ongoing incident may still move, so the nearest incident with the same cause is taken, or
+     * else the one of which it has become a part.
      *
      * @param query the TraceQL search with which the incident was listed
      */
@@ -241,7 +241,8 @@ public final class Incidents {
                 .stream()
                 .min(
                         Comparator.comparing((RatedIncident one) -> !one.detected().hasCauseOf(id))
-                                .thenComparingLong(one -> Math.abs(one.detected().start() - id.second())));
+                                .thenComparingLong(
+                                        one -> Math.abs(one.detected().start() - id.second())));
     }
 
     /**
@@ -267,7 +268,9 @@ public final class Incidents {
             // Leave out those that whole traces do not confirm.
             if (incident.isPresent() || !incidents.containsKey(one)) {
                 String namespace =
-                        one.severity().isAtLeast(described) ? AffectedNamespace.of(one.first(), session) : "";
+                        one.severity().isAtLeast(described)
+                                ? AffectedNamespace.of(one.first(), session)
+                                : "";
                 states.add(FaultState.of(one, namespace, incident));
             }
         }
@@ -479,7 +482,8 @@ public final class Incidents {
                         .toList();
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
-        Deque<RatedIncident> open = new ArrayDeque<>(limits.isLarge() ? chosen : simultaneousTogether(chosen));
+        Deque<RatedIncident> open =
+                new ArrayDeque<>(limits.isLarge() ? chosen : simultaneousTogether(chosen));
         while (!open.isEmpty() && limits.allowsMore(jobsOfDescribing(), sampled)) {
             RatedIncident one = open.pop();
             described.put(
@@ -493,7 +497,8 @@ public final class Incidents {
             if (described.get(one).isEmpty() && phases.size() > 1) {
                 // The other phases may be real, or concern the query, although the worst does not.
                 DetectedIncident rest = one.detected().withPhases(phases.stream().skip(1));
-                RatedIncident.of(List.of(rest), _ -> true, reader::historyBefore).forEach(open::push);
+                RatedIncident.of(List.of(rest), _ -> true, reader::historyBefore)
+                        .forEach(open::push);
             }
         }
         return described;
@@ -548,7 +553,8 @@ public final class Incidents {
             return new IncidentDescriber(
                             rated,
                             latest.reuse(tracesOf(one, filter.everything(), limit)),
-                            latest, details)
+                            latest,
+                            details)
                     .incident(times, true);
         }
         return incident;

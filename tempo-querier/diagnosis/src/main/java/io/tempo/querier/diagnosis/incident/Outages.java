@@ -15,7 +15,9 @@ import java.util.Optional;
  */
 final class Outages {
 
-    /** A slowdown that began longer ago is a state of its own, and would hide the outage's start. */
+    /**
+     * A slowdown that began longer ago is a state of its own, and would hide the outage's start.
+     */
     private static final long MAX_LEAD_SECONDS = 6L * TimeGrid.HOUR_SECONDS;
 
     private Outages() {}
@@ -27,10 +29,14 @@ final class Outages {
         while (!open.isEmpty()) {
             Fault first = open.removeFirst();
             List<Fault> phases = new ArrayList<>(List.of(first));
-            Optional<CallGraph.Node> down = calleeOf(first).filter(_ -> first.worst().kind() == Anomaly.Kind.FAILURES);
+            Optional<CallGraph.Node> down =
+                    calleeOf(first).filter(_ -> first.worst().kind() == Anomaly.Kind.FAILURES);
             for (int i = 0; down.isPresent() && i < phases.size(); i++) {
                 Fault known = phases.get(i);
-                List<Fault> next = open.stream().filter(one -> adjoin(known, one) && isPhase(one, down.get())).toList();
+                List<Fault> next =
+                        open.stream()
+                                .filter(one -> adjoin(known, one) && isPhase(one, down.get()))
+                                .toList();
                 phases.addAll(next);
                 open.removeAll(next);
             }
@@ -43,15 +49,21 @@ final class Outages {
     private static Optional<CallGraph.Node> calleeOf(Fault fault) {
         Anomaly.Kind kind = fault.worst().kind();
         return fault.worst() instanceof ErrorAnomaly
-                ? Optional.of(fault.suspect(kind)).filter(node -> !node.equals(CallGraph.service(fault.cause(kind).subject().service())))
+                ? Optional.of(fault.suspect(kind))
+                        .filter(node ->
+                                !node.equals(
+                                        CallGraph.service(fault.cause(kind).subject().service())))
                 : Optional.empty();
     }
 
     private static boolean isPhase(Fault fault, CallGraph.Node down) {
         return switch (fault.cause(fault.worst().kind())) {
             case ErrorAnomaly _ -> calleeOf(fault).equals(Optional.of(down));
-            case DelayAnomaly delay -> !delay.hasMoreCalls() && fault.suspect(Anomaly.Kind.DELAY).equals(down);
-            case SilenceAnomaly silence -> !silence.isAnswering() && CallGraph.service(silence.subject().service()).equals(down);
+            case DelayAnomaly delay ->
+                    !delay.hasMoreCalls() && fault.suspect(Anomaly.Kind.DELAY).equals(down);
+            case SilenceAnomaly silence ->
+                    !silence.isAnswering()
+                            && CallGraph.service(silence.subject().service()).equals(down);
         };
     }
 
@@ -69,6 +81,13 @@ final class Outages {
         return (one.kind() == other.kind()
                         ? Fault.isOneLevel(one, other)
                         : Math.abs(a.startSecond() - b.startSecond()) < MAX_LEAD_SECONDS)
-                && known.main().anyMatch(own -> next.main().anyMatch(theirs -> own.period().isNear(theirs.period(), ChangePointSearch.GAP_SECONDS)));
+                && known.main()
+                        .anyMatch(own ->
+                                next.main()
+                                        .anyMatch(theirs ->
+                                                own.period()
+                                                        .isNear(
+                                                                theirs.period(),
+                                                                ChangePointSearch.GAP_SECONDS)));
     }
 }

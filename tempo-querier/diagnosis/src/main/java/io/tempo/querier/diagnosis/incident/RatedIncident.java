@@ -98,8 +98,12 @@ record RatedIncident(
                             .toList();
             ratings.put(phase, SeverityRules.rate(phase, recent, history));
         }
-        DetectedIncident worst = Collections.max(ratings.keySet(), Comparator.comparing(phase -> ratings.get(phase).severity()));
-        DetectedIncident one = whole.withPhases(Stream.concat(Stream.of(worst), whole.phases().stream()));
+        DetectedIncident worst =
+                Collections.max(
+                        ratings.keySet(),
+                        Comparator.comparing(phase -> ratings.get(phase).severity()));
+        DetectedIncident one =
+                whole.withPhases(Stream.concat(Stream.of(worst), whole.phases().stream()));
         SeverityRules.Rating own = ratings.get(worst);
         return earlier.stream()
                 .filter(other -> one.repeats(other.detected) && !other.hasLastedADay())

@@ -305,7 +305,9 @@ final class SilenceDetector {
                         Maps.toMap(traffic.keys, _ -> 0),
                         !isLeftAlone(traffic, first, from, to)
                                 || (isLong && came.requests() <= expected / 50),
-                        traffic.isOfAllServices, isAnswering(traffic, first, from, to), usual.requests() / (double) activeSeconds,
+                        traffic.isOfAllServices,
+                        isAnswering(traffic, first, from, to),
+                        usual.requests() / (double) activeSeconds,
                         expected,
                         came,
                         usual.storedShare(),
@@ -378,8 +380,13 @@ final class SilenceDetector {
         }
         TimeSeries calls = ofCallers(traffic, SeriesKey.Kind.CALLS::equals);
         RequestSums made = calls.between(from, to);
-        double succeeded = made.calls() - ofCallers(traffic, SeriesKey.Kind::isError).between(from, to).calls();
-        double expected = calls.between(first, from).calls() * (double) grid.seconds(from, to) / (double) grid.seconds(first, from);
+        double succeeded =
+                made.calls()
+                        - ofCallers(traffic, SeriesKey.Kind::isError).between(from, to).calls();
+        double expected =
+                calls.between(first, from).calls()
+                        * (double) grid.seconds(from, to)
+                        / (double) grid.seconds(first, from);
         return made.stored() >= LEAST_MISSING / 2
                 && succeeded >= ANSWERED_SHARE * made.calls()
                 && succeeded * (1 + 1 / Math.sqrt(made.stored())) >= ANSWERED_SHARE * expected;
@@ -390,7 +397,11 @@ final class SilenceDetector {
         CallGraph.Node silent = CallGraph.service(traffic.subject.service());
         return series.sum(
                 series.keys().stream()
-                        .filter(key -> kinds.test(key.kind()) && !key.isProbe() && !key.service().equals(silent.name()) && series.graph().suspectOf(key).equals(silent))
+                        .filter(key ->
+                                kinds.test(key.kind())
+                                        && !key.isProbe()
+                                        && !key.service().equals(silent.name())
+                                        && series.graph().suspectOf(key).equals(silent))
                         .toList());
     }
 

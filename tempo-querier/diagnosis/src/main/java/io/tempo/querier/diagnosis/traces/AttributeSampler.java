@@ -138,7 +138,13 @@ public final class AttributeSampler {
                     throw e;
                 }
                 Picked half = first(picks.size() / 2);
-                return new Picked(session, half.picks, weight * picks.size() / half.picks.size(), half.read, window).search(search, spans);
+                return new Picked(
+                                session,
+                                half.picks,
+                                weight * picks.size() / half.picks.size(),
+                                half.read,
+                                window)
+                        .search(search, spans);
             }
             return matches.stream()
                     .filter(match -> byId.containsKey(match.traceId()))

@@ -18,7 +18,8 @@ class AttributePlanCodecTest {
             new Operation("shop/cart", "SELECT … `" + "a".repeat(9000));
     private static final ChangeReport.Example EXAMPLE =
             new ChangeReport.Example("ab".repeat(16), "f".repeat(16));
-    private static final Calls SLOW = new Calls(2, new BadCalls(QUERY, 1500, "{ kind = client }"), EXAMPLE);
+    private static final Calls SLOW =
+            new Calls(2, new BadCalls(QUERY, 1500, "{ kind = client }"), EXAMPLE);
     private static final Group GROUP =
             new Group(
                     new Operation("", "GET /"), Collections.nCopies(3, new Counted(QUERY, "cart")));

@@ -35,7 +35,11 @@ class DetectionRulesTest {
             Random random = new Random(seed);
             GeneratedSeries series = new GeneratedSeries().add(REQUESTS, 0, 1800, 12);
             for (int second = 0; second < 1800; second += 10) {
-                series.add(FAILURES, second, second + 10, (int) random.doubles(12).filter(draw -> draw < 0.04).count());
+                series.add(
+                        FAILURES,
+                        second,
+                        second + 10,
+                        (int) random.doubles(12).filter(draw -> draw < 0.04).count());
             }
             assertThat(series.at(1800)).as("seed %d", seed).isEmpty();
         }

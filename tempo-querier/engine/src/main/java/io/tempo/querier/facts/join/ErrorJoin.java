@@ -231,6 +231,7 @@ final class ErrorJoin {
                             && (span.type().isOutgoing()
                                     || SpanFacts.shortId(errors.get(below).spanId()) == span.id())
                             && span.type().kind() != SpanKind.INTERNAL
+                            && !span.type().continuesRequestOf(type)
                             && !errors.get(below).has(ErrorAnalysis.Trait.CANCELLATION)
                             && !errors.get(below).has(ErrorAnalysis.Trait.UNCERTAIN)
                             && (type.isOutgoing() || span.duration() <= parent.duration());

@@ -52,13 +52,17 @@ public final class JoinedCalls implements CallSpans {
                 parents[numbers.get(Place.of(orphan))] = numbers.get(Place.of(parent));
             }
         }
-        requests = spans.stream().map(one -> one.span().type().request()).toArray(SpanOutcome[]::new);
+        requests =
+                spans.stream().map(one -> one.span().type().request()).toArray(SpanOutcome[]::new);
         for (int span = 0; span < parents.length; span++) {
             int parent = parents[span];
             if (parent >= 0 && type(parent).receivesFor(type(span))) {
                 requests[parent] = null;
-            } else if (parent >= 0 && requests[span] != null && type(span).continuesRequestOf(type(parent))) {
-                requests[parent] = requests[parent] == null ? null : requests[parent].worse(requests[span]);
+            } else if (parent >= 0
+                    && requests[span] != null
+                    && type(span).continuesRequestOf(type(parent))) {
+                requests[parent] =
+                        requests[parent] == null ? null : requests[parent].worse(requests[span]);
                 requests[span] = null;
             }
         }

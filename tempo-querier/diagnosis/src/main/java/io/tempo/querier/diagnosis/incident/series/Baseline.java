@@ -1,9 +1,10 @@
 package io.tempo.querier.diagnosis.incident.series;
 
+import io.tempo.querier.diagnosis.statistics.Occurrences;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 /**
  * The normal level with which a time step is compared: the requests of the hour before it, and how
@@ -51,8 +52,7 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
         for (Baseline slice : slices) {
             double expected = median * slice.all.requests();
             if (slice.share() <= median
-                    || slice.bad.requests()
-                            < OUTLIER_FACTOR * expected + OUTLIER_REQUESTS * weight
+                    || slice.bad.requests() < OUTLIER_FACTOR * expected + OUTLIER_REQUESTS * weight
                     || !slice.exceeds(usual)) {
                 usual =
                         new Baseline(
@@ -64,7 +64,14 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
 
     /** Of few slices, the median may be far too low by chance, and the others look abnormal. */
     private boolean exceeds(Baseline lower) {
-        return new Occurrences(bad.requests(), all.requests(), lower.bad.requests(), lower.all.requests(), bad.plus(lower.bad).storedShare()).trend().isIncrease();
+        return new Occurrences(
+                        bad.requests(),
+                        all.requests(),
+                        lower.bad.requests(),
+                        lower.all.requests(),
+                        bad.plus(lower.bad).storedShare())
+                .trend()
+                .isIncrease();
     }
 
     /** Returns the share of the requests that failed or were slow; 0 if there are no requests. */
