@@ -74,3 +74,17 @@ test('a release has a time only if it appears after the version before it', () =
     { service: 'web', version: '10', previous: '9' },
   ]);
 });
+
+test('a version follows one of its own environment', () => {
+  const running = (environment: string, version: string, minute: number) => ({
+    labels: Object.entries({
+      'resource.service.name': 'cart',
+      'resource.service.version': version,
+      'resource.deployment.environment.name': environment,
+    }).map(([key, stringValue]) => ({ key, value: { stringValue } })),
+    samples: [{ timestampMs: String(60_000 * (minute + 1)), value: 5 }],
+  });
+  equal(releasesIn([running('prod', '1.5', 40), running('prod', '1.4', 0), running('staging', '1.6', 0)], HOUR), [
+    { service: 'cart', environment: 'prod', version: '1.5', previous: '1.4', at: 2400 },
+  ]);
+});

@@ -19,6 +19,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -134,13 +136,14 @@ class ServiceGraphsTest {
         return span.setFlags(SpanFields.SHARED_ID_FLAG);
     }
 
-    @Test
-    void aRemoteEndpointOfZipkinIsANode() {
+    @ParameterizedTest
+    @ValueSource(strings = {"service.peer.name", "server.service.name"})
+    void aPeerServiceIsANodeUnderItsNewerNames(String key) {
         ProcessorRun run = run("enable_virtual_node_label: true");
         run.send(
                 new SentSpans()
                         .service("shop")
-                        .span(SPAN_KIND_CLIENT, 1, 0, "pay", 1, with("service.peer.name", "bank")));
+                        .span(SPAN_KIND_CLIENT, 1, 0, "pay", 1, with(key, "bank")));
         run.later(120);
         assertThat(run.series(REQUESTS).keySet()).singleElement().asString().contains("bank");
     }

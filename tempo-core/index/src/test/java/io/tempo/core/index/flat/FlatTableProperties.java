@@ -474,6 +474,7 @@ final class FlatTableProperties {
                                     "status = error",
                                     "span:outcome = \"failed\"",
                                     "kind != client",
+                                    "span:requestOutcome != \"\"",
                                     "name = \"\"",
                                     "span.x = nil",
                                     "span.x = resource.service.name",

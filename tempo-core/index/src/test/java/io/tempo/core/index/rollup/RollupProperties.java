@@ -283,6 +283,8 @@ class RollupProperties {
                             "status = error",
                             "span:outcome != \"ok\"",
                             "span:status != ok",
+                            "span:requestOutcome != \"\"",
+                            "span:requestOutcome = \"failed\"",
                             "kind = server",
                             "kind != client",
                             "name = \"GET\"",

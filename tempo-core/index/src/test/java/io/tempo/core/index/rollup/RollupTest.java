@@ -33,7 +33,7 @@ class RollupTest {
     private static final long DAY = 24 * HOUR;
     private static final String ROOTS = "{nestedSetParent<0 && true";
     private static final String REQUESTS =
-            "{ (kind = server || kind = consumer || nestedSetParent < 0) }";
+            "{ span:requestOutcome != \"\" }";
     private static final String SAMPLED = " with(sample=true)";
 
     private final RolledUpBlocks blocks = new RolledUpBlocks();

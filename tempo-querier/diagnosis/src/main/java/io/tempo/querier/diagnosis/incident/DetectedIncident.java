@@ -106,15 +106,13 @@ record DetectedIncident(
         Anomaly worst = fault.worst();
         String peer = worst.subject().peer();
         return series.sum(
-                series.keysOf(
-                        worst.subject().service(),
-                        key ->
+                series.keys().stream().filter(key ->
                                 worst.kind() == Anomaly.Kind.FAILURES
                                         && key.kind() == SeriesKey.Kind.FAILURES
                                         && (worst.keys().contains(key)
                                                 || (!peer.isEmpty() && key.peer().equals(peer)))
                                         && series.of(key).stored(step - TimeGrid.SLICE, step)
-                                                == 0));
+                                                == 0).toList());
     }
 
     private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
@@ -175,11 +173,11 @@ record DetectedIncident(
         Anomaly cause = cause();
         ToDoubleFunction<SeriesSet> affected;
         if (cause instanceof ErrorAnomaly) {
-            // The incident may claim any error of its services.
-            Set<String> services = failingServices();
+            // The incident may claim any error of its services, or in calls of their dependencies.
+            Set<CallGraph.Node> failing = failing();
             List<SeriesKey> errors =
                     series.ofAllEnvironments().keys().stream()
-                            .filter(key -> key.kind().isError() && services.contains(key.service()))
+                            .filter(key -> key.kind().isError() && nodesOf(key).anyMatch(failing::contains))
                             .toList();
             int from = series.grid().stepOf(start);
             int to = series.grid().stepOf(end) + 1;
@@ -191,16 +189,20 @@ record DetectedIncident(
         return affected.applyAsDouble(series.ofAllEnvironments()) > affected.applyAsDouble(series);
     }
 
-    /** Returns the services whose errors the incident counts; none unless it is about errors. */
-    private Set<String> failingServices() {
+    /** Returns where the errors that the incident counts occur; empty unless it is about errors. */
+    private Set<CallGraph.Node> failing() {
         return fault.anomalies().stream()
                 .filter(one -> one instanceof ErrorAnomaly && one.kind() == kind())
-                .map(one -> one.subject().service())
+                .flatMap(one -> nodesOf(one.subject()))
                 .collect(Collectors.toSet());
     }
 
+    private static Stream<CallGraph.Node> nodesOf(SeriesKey errors) {
+        return Stream.of(CallGraph.service(errors.service()), new CallGraph.Node(errors.peer(), false)).filter(node -> node.isService() || !node.name().isEmpty());
+    }
+
     /**
-     * Returns whether another incident has errors in one of this one's services, at the same time
+     * Returns whether another incident has errors in one of this one's services or dependencies, at the same time
      * and in the same environment. One that was found among a filter's traces has all environments.
      */
     boolean competesWith(DetectedIncident other) {
@@ -210,7 +212,7 @@ record DetectedIncident(
                 && (series.environment().isEmpty()
                         || other.series.environment().isEmpty()
                         || series.environment().equals(other.series.environment()))
-                && !Collections.disjoint(failingServices(), other.failingServices());
+                && !Collections.disjoint(failing(), other.failing());
     }
 
     IncidentId id() {

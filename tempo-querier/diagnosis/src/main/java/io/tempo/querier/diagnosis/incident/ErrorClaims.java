@@ -228,24 +228,22 @@ final class ErrorClaims {
     }
 
     /**
-     * Adds the rarer unusual errors in calls of a dependency that refuses connections. The calls
-     * that are under way when it stops or starts fail with other messages.
+     * Adds the rarer unusual errors in calls of the same dependency, also those of a caller that is
+     * too rare for an anomaly. They must be alike, unless the dependency refuses connections: the
+     * calls that are under way when it stops or starts fail with other messages.
      */
-    private void addBrokenCalls(Map<String, Claim> claims, CountedError known, Anomaly refusal) {
-        String dependency = refusal.subject().peer();
-        if (dependency.isEmpty() || !IncidentText.isRefusal(known)) {
-            return;
-        }
-        for (Anomaly anomaly : incident.fault().anomalies()) {
-            if (anomaly.kind() != incident.kind()) {
-                continue;
+    private void addBrokenCalls(Map<String, Claim> claims, CountedError known, Anomaly anomaly) {
+        String dependency = anomaly.subject().peer();
+        for (CountedError error : dependency.isEmpty() ? List.<CountedError>of() : byId.values()) {
+            if (error.key().peer().equals(dependency)
+                    && !claims.containsKey(error.id())
+                    && error.requests() < known.requests()
+                    && (IncidentText.isRefusal(known)
+                            || areAlike(known, error)
+                            || (IncidentText.isTimeout(known) && IncidentText.isTimeout(error)))
+                    && !rates.isUsual(error.key().service(), error.id(), anomaly)) {
+                add(claims, error, Claim.RELATED);
             }
-            errorsIn(anomaly.subject().service()).stream()
-                    .filter(error -> !claims.containsKey(error.id()))
-                    .filter(error -> error.key().peer().equals(dependency))
-                    .filter(error -> error.requests() < known.requests())
-                    .filter(error -> !rates.isUsual(error.id(), anomaly))
-                    .forEach(error -> add(claims, error, Claim.RELATED));
         }
     }
 

@@ -53,7 +53,12 @@ final class ErrorRates {
      * anomaly as during it.
      */
     boolean isUsual(String error, Anomaly anomaly) {
-        return isUsual(of(anomaly.subject().service(), error), anomaly);
+        return isUsual(anomaly.subject().service(), error, anomaly);
+    }
+
+    /** As {@link #isUsual(String, Anomaly)}, for an error of any service. */
+    boolean isUsual(String service, String error, Anomaly anomaly) {
+        return isUsual(service, of(service, error), anomaly);
     }
 
     /**
@@ -85,7 +90,7 @@ final class ErrorRates {
 
     /** As {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */
     boolean failsAsUsual(String operation, Anomaly anomaly) {
-        return isUsual(series.sum(keysIn(operation, anomaly)), anomaly);
+        return isUsual(anomaly.subject().service(), series.sum(keysIn(operation, anomaly)), anomaly);
     }
 
     private List<SeriesKey> keysIn(String operation, Anomaly anomaly) {
@@ -96,8 +101,8 @@ final class ErrorRates {
                 .get(operation);
     }
 
-    private boolean isUsual(TimeSeries errors, Anomaly anomaly) {
-        TimeSeries requests = series.requestsTo(anomaly.subject().ofAllRoutes());
+    private boolean isUsual(String service, TimeSeries errors, Anomaly anomaly) {
+        TimeSeries requests = series.requestsTo(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES).ofProbes(anomaly.subject().isProbe()));
         ErrorSignal signal = new ErrorSignal(List.of(), errors, requests);
         return signal.occurrences(anomaly.from(), anomaly.period()).trend() == Trend.USUAL;
     }
