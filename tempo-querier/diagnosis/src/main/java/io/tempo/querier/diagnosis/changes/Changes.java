@@ -272,7 +272,10 @@ public final class Changes {
         return examined;
     }
 
-    /** Other routes, and calls to other hosts, have operations of the same name, such as "POST". */
+    /**
+     * Other routes, and calls to other hosts, have operations of the same name, such as "POST". In
+     * a large range only one fragment of a trace is read, which counts if it lacks the root.
+     */
     private String scopeOf(Difference difference) {
         String roots =
                 difference.nodes().stream()
@@ -282,7 +285,7 @@ public final class Changes {
                         .distinct()
                         .limit(ReadBudget.ATTRIBUTE_OPERATIONS)
                         .map(root -> OperationNamer.condition(root.service(), root.name()))
-                        .collect(joining(") || (", "{ (", ") }"));
+                        .collect(joining(") || (", "{ (", ") || trace:rootService = \"\" }"));
         return "(" + tree.queryOf(difference.operation()) + ") && " + roots;
     }
 
