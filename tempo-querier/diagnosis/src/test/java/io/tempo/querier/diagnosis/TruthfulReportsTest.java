@@ -316,7 +316,7 @@ class TruthfulReportsTest {
                         at(1499),
                         session ->
                                 Incidents.withId(
-                                        session, "", IncidentId.parse(id).orElseThrow(), Set.of()))
+                                        session, "", IncidentId.parse(id).orElseThrow(), Set.of(Incidents.Detail.values())))
                 .incidents();
     }
 

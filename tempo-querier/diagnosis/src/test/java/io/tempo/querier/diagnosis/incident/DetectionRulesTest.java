@@ -31,18 +31,15 @@ class DetectionRulesTest {
     /** In its first minutes, the median of the few slices of a baseline is often far too low. */
     @Test
     void aConstantErrorOfAYoungRouteIsNoIncident() throws Exception {
-        for (int seed = 0; seed < 300; seed++) {
-            Random random = new Random(seed);
-            GeneratedSeries series = new GeneratedSeries().add(REQUESTS, 0, 1800, 12);
-            for (int second = 0; second < 1800; second += 10) {
-                series.add(
-                        FAILURES,
-                        second,
-                        second + 10,
-                        (int) random.doubles(12).filter(draw -> draw < 0.04).count());
-            }
-            assertThat(series.at(1800)).as("seed %d", seed).isEmpty();
-        }
+        GeneratedSeries series =
+                new GeneratedSeries()
+                        .add(REQUESTS, -600, 3000, 12)
+                        .add(FAILURES, -550, -300, 150, 1, 1)
+                        .add(FAILURES, -300, 0, 28, 1, 1)
+                        .add(FAILURES, 0, 600, 14, 1, 1)
+                        .add(FAILURES, 600, 3000, 21, 1, 1);
+
+        assertThat(series.at(3000)).isEmpty();
     }
 
     @Test

@@ -29,6 +29,9 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
      */
     private static final double OUTLIER_REQUESTS = 4;
 
+    /** The median of fewer slices may be far too low by chance, and make the others look abnormal. */
+    private static final int RELIABLE_SLICES = 5;
+
     /** From this share of failed or slow requests on, the durations of a time are no baseline. */
     public static final double DISTORTING_SHARE = 0.25;
 
@@ -53,7 +56,7 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
             double expected = median * slice.all.requests();
             if (slice.share() <= median
                     || slice.bad.requests() < OUTLIER_FACTOR * expected + OUTLIER_REQUESTS * weight
-                    || !slice.exceeds(usual)) {
+                    || (slices.size() < RELIABLE_SLICES && !slice.exceeds(usual))) {
                 usual =
                         new Baseline(
                                 limits, end, usual.all.plus(slice.all), usual.bad.plus(slice.bad));
@@ -62,7 +65,6 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
         return usual;
     }
 
-    /** Of few slices, the median may be far too low by chance, and the others look abnormal. */
     private boolean exceeds(Baseline lower) {
         return new Occurrences(
                         bad.requests(),
