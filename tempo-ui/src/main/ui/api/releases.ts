@@ -73,13 +73,21 @@ export function releasesIn(series: Series[], range: Range, step = stepOf(range))
       const at = occupied([one], range, step)?.start;
       const textOf = (field: string) => labelOf(one, field)?.replace(/^nil$/, '') ?? '';
       const environment = ENVIRONMENT.map(textOf).find(Boolean) ?? UNNAMED;
-      return at === undefined ? [] : [{ service: labelOf(one, SERVICE) ?? '', environment, version: textOf(VERSION), at }];
+      return at === undefined
+        ? []
+        : [{ service: labelOf(one, SERVICE) ?? '', environment, version: textOf(VERSION), at }];
     })
     .sort((a, b) => b.at - a.at || b.version.localeCompare(a.version, 'en', { numeric: true }));
   return versions.flatMap(({ service, environment, version, at }, i) => {
-    const before = versions.slice(i + 1).find((other) => other.service === service && other.environment === environment && other.version !== version);
-    const place = versions.some((other) => other.service === service && other.environment !== environment) && { environment };
+    const before = versions
+      .slice(i + 1)
+      .find((other) => other.service === service && other.environment === environment && other.version !== version);
+    const place = versions.some((other) => other.service === service && other.environment !== environment) && {
+      environment,
+    };
     // The first step may be too short to have spans of all running versions.
-    return before ? [{ service, ...place, version, previous: before.version, at: at > before.at + step ? at : undefined }] : [];
+    return before
+      ? [{ service, ...place, version, previous: before.version, at: at > before.at + step ? at : undefined }]
+      : [];
   });
 }

@@ -10,7 +10,15 @@ import { amount } from '../../parts/format';
 import { Loading, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { FULL_SERVICE, narrowed } from '../../query/conditions';
-import { alsoWith, failedAmong, fittedAnswer, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
+import {
+  alsoWith,
+  failedAmong,
+  fittedAnswer,
+  leavesSpansOpen,
+  partOf,
+  REQUESTS,
+  selecting,
+} from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkChoosing, linkTo, type View } from '../../state/url';

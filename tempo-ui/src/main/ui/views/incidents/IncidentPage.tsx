@@ -168,7 +168,7 @@ function Recurrence({ incident, view }: { incident: Incident; view: View }) {
     [incident],
     { inBackground: true },
   );
-  
+
   const latest = value?.incidents.find(
     (one) => causeOf(one.id) === causeOf(incident.id) && one.startUnixMs > incident.endUnixMs,
   );
