@@ -61,7 +61,7 @@ final class SpanError {
     private static final Pattern ONLY_STATUS =
             Pattern.compile(
                     "(?i)(http|status( code)?|error|[\\d\\W])*+(internal server error|bad"
-                        + " gateway|service unavailable|not found)?");
+                            + " gateway|service unavailable|not found)?");
 
     /** Matches codes of at least two words. Single words such as "error" explain nothing. */
     private static final Pattern WORDS =

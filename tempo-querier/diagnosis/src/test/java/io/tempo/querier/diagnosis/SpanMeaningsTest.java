@@ -89,7 +89,7 @@ class SpanMeaningsTest {
         "CLIENT, the body is cut off, http.status_code, 200, failed",
         "CLIENT, too many redirects, http.status_code, 302, failed",
         "SERVER, Broken pipe, error.type, org.apache.catalina.connector.ClientAbortException,"
-            + " cancelled",
+                + " cancelled",
         "SERVER, Broken pipe, error.type, java.net.SocketException, failed",
         "SERVER, Broken pipe, error.type, shop.NoClientAbortException, failed",
         "SERVER, Invalid params, rpc.jsonrpc.error_code, -32602, refused",

@@ -125,7 +125,8 @@ class TruthfulReportsTest {
                 second ->
                         second < 700
                                 ? server("web", 5, toBank())
-                                : server("web", 5, toBank().with("http.status_code", "503")).with("http.status_code", "500"));
+                                : server("web", 5, toBank().with("http.status_code", "503"))
+                                        .with("http.status_code", "500"));
 
         assertThat(incidentsAt(999))
                 .extracting(one -> one.description().title())
@@ -316,7 +317,10 @@ class TruthfulReportsTest {
                         at(1499),
                         session ->
                                 Incidents.withId(
-                                        session, "", IncidentId.parse(id).orElseThrow(), Set.of(Incidents.Detail.values())))
+                                        session,
+                                        "",
+                                        IncidentId.parse(id).orElseThrow(),
+                                        Set.of(Incidents.Detail.values())))
                 .incidents();
     }
 

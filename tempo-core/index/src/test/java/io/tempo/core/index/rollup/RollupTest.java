@@ -32,8 +32,7 @@ class RollupTest {
     private static final long ONE_ROW_GROUP = 100 << 20;
     private static final long DAY = 24 * HOUR;
     private static final String ROOTS = "{nestedSetParent<0 && true";
-    private static final String REQUESTS =
-            "{ span:requestOutcome != \"\" }";
+    private static final String REQUESTS = "{ span:requestOutcome != \"\" }";
     private static final String SAMPLED = " with(sample=true)";
 
     private final RolledUpBlocks blocks = new RolledUpBlocks();

@@ -100,7 +100,10 @@ public record BadCalls(Operation operation, long limitMicros, String scope) {
         }
         AttributeSampler all = AttributeSampler.ofSpans(filteredTraces.everything()).stable();
         AttributeSampler.Picked calls = all.withAny(List.of(operation), ReadBudget.BAD_CALL_TRACES);
-        DiagnosisFilter time = scope.isEmpty() ? filteredTraces.filter().everything() : filteredTraces.filter().withQuery(scope);
+        DiagnosisFilter time =
+                scope.isEmpty()
+                        ? filteredTraces.filter().everything()
+                        : filteredTraces.filter().withQuery(scope);
         if (!areFailures()) {
             // One search reads the pages once, and its cached result serves any limit.
             List<WeightedTrace> both =

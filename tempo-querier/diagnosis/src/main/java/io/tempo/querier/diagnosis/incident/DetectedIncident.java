@@ -106,13 +106,14 @@ record DetectedIncident(
         Anomaly worst = fault.worst();
         String peer = worst.subject().peer();
         return series.sum(
-                series.keys().stream().filter(key ->
+                series.keys().stream()
+                        .filter(key ->
                                 worst.kind() == Anomaly.Kind.FAILURES
                                         && key.kind() == SeriesKey.Kind.FAILURES
                                         && (worst.keys().contains(key)
                                                 || (!peer.isEmpty() && key.peer().equals(peer)))
-                                        && series.of(key).stored(step - TimeGrid.SLICE, step)
-                                                == 0).toList());
+                                        && series.of(key).stored(step - TimeGrid.SLICE, step) == 0)
+                        .toList());
     }
 
     private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
@@ -177,7 +178,9 @@ record DetectedIncident(
             Set<CallGraph.Node> failing = failing();
             List<SeriesKey> errors =
                     series.ofAllEnvironments().keys().stream()
-                            .filter(key -> key.kind().isError() && nodesOf(key).anyMatch(failing::contains))
+                            .filter(key ->
+                                    key.kind().isError()
+                                            && nodesOf(key).anyMatch(failing::contains))
                             .toList();
             int from = series.grid().stepOf(start);
             int to = series.grid().stepOf(end) + 1;
@@ -198,12 +201,16 @@ record DetectedIncident(
     }
 
     private static Stream<CallGraph.Node> nodesOf(SeriesKey errors) {
-        return Stream.of(CallGraph.service(errors.service()), new CallGraph.Node(errors.peer(), false)).filter(node -> node.isService() || !node.name().isEmpty());
+        return Stream.of(
+                        CallGraph.service(errors.service()),
+                        new CallGraph.Node(errors.peer(), false))
+                .filter(node -> node.isService() || !node.name().isEmpty());
     }
 
     /**
-     * Returns whether another incident has errors in one of this one's services or dependencies, at the same time
-     * and in the same environment. One that was found among a filter's traces has all environments.
+     * Returns whether another incident has errors in one of this one's services or dependencies, at
+     * the same time and in the same environment. One that was found among a filter's traces has all
+     * environments.
      */
     boolean competesWith(DetectedIncident other) {
         return !equals(other)

@@ -90,7 +90,8 @@ final class ErrorRates {
 
     /** As {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */
     boolean failsAsUsual(String operation, Anomaly anomaly) {
-        return isUsual(anomaly.subject().service(), series.sum(keysIn(operation, anomaly)), anomaly);
+        return isUsual(
+                anomaly.subject().service(), series.sum(keysIn(operation, anomaly)), anomaly);
     }
 
     private List<SeriesKey> keysIn(String operation, Anomaly anomaly) {
@@ -102,7 +103,10 @@ final class ErrorRates {
     }
 
     private boolean isUsual(String service, TimeSeries errors, Anomaly anomaly) {
-        TimeSeries requests = series.requestsTo(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES).ofProbes(anomaly.subject().isProbe()));
+        TimeSeries requests =
+                series.requestsTo(
+                        SeriesKey.of(service, "", SeriesKey.Kind.FAILURES)
+                                .ofProbes(anomaly.subject().isProbe()));
         ErrorSignal signal = new ErrorSignal(List.of(), errors, requests);
         return signal.occurrences(anomaly.from(), anomaly.period()).trend() == Trend.USUAL;
     }

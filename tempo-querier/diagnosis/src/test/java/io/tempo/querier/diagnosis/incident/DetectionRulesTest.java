@@ -19,7 +19,6 @@ import io.tempo.core.index.facts.SeriesKey.Kind;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.Random;
 import java.util.function.IntFunction;
 
 /** Each rule of what is listed as an incident, with a case on either side of its limit. */

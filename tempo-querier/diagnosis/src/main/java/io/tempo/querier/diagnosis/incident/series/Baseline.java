@@ -29,7 +29,9 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
      */
     private static final double OUTLIER_REQUESTS = 4;
 
-    /** The median of fewer slices may be far too low by chance, and make the others look abnormal. */
+    /**
+     * The median of fewer slices may be far too low by chance, and make the others look abnormal.
+     */
     private static final int RELIABLE_SLICES = 5;
 
     /** From this share of failed or slow requests on, the durations of a time are no baseline. */
