@@ -268,7 +268,7 @@ final class RandomQueries {
                     case OPERATION -> choose.of(" = `order`", " =~ `GET.*`", " != `SELECT`");
                     case SERVICE, PARENT_SERVICE, ROOT_SERVICE_NAME ->
                             comparison() + choose.of("`web`", "`cart`", "`shop/mail`", "``");
-                    case SPAN_OUTCOME, CALL_OUTCOME, TRACE_OUTCOME ->
+                    case SPAN_OUTCOME, CALL_OUTCOME, REQUEST_OUTCOME, TRACE_OUTCOME ->
                             equality + choose.of("`ok`", "`failed`", "`refused`", "`handled`");
                     case CALL_TARGET -> choose.of(" != ``", " =~ `service:.*`");
                     case DURATION, TRACE_DURATION, EVENT_TIME_SINCE_START ->
