@@ -5,6 +5,7 @@ import com.google.common.collect.Sets;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,6 +46,9 @@ final class Fault {
      * the same when, for example, another caller of a failed database takes the lead in errors.
      */
     private static final double LEADING_SHARE = 0.3;
+
+    /** A slowdown that began longer before an outage is a state of its own. */
+    private static final long MAX_LEAD_SECONDS = 6L * TimeGrid.HOUR_SECONDS;
 
     private final CallGraph graph;
 
@@ -126,7 +130,51 @@ final class Fault {
                 faults.remove(fault);
             }
         }
-        return Outages.merge(faults);
+        return mergePhases(faults);
+    }
+
+    /**
+     * Merges the faults that are phases of one outage of a dependency. For example, a database is
+     * slow, then its calls time out, and then it refuses connections. These begin and end at
+     * different times, and later still for a rare caller. The worst failures come first, and lead.
+     */
+    private static List<Fault> mergePhases(List<Fault> open) {
+        List<Fault> merged = new ArrayList<>();
+        while (!open.isEmpty()) {
+            Fault first = open.removeFirst();
+            List<Fault> phases = new ArrayList<>(List.of(first));
+            CallGraph.Node down = first.suspect(first.worst().kind());
+            boolean isDown = first.worst().kind() == Anomaly.Kind.FAILURES && first.isPhase(down);
+            for (int i = 0; isDown && i < phases.size(); i++) {
+                Anomaly known = phases.get(i).worst();
+                Predicate<Fault> follows = one -> adjoin(known, one.worst()) && one.isPhase(down);
+                open.stream().filter(follows).forEach(phases::add);
+                open.removeAll(phases);
+            }
+            merged.add(of(phases));
+        }
+        return merged;
+    }
+
+    /** Errors that begin in a service's own code are not an outage: each has its own cause. */
+    private boolean isPhase(CallGraph.Node down) {
+        return suspect(worst().kind()).equals(down)
+                && switch (cause(worst().kind())) {
+                    case ErrorAnomaly own ->
+                            !down.equals(CallGraph.service(own.subject().service()));
+                    case DelayAnomaly delay -> !delay.hasMoreCalls();
+                    case SilenceAnomaly silence -> !silence.isAnswering();
+                };
+    }
+
+    private static boolean adjoin(Anomaly one, Anomaly other) {
+        if (one instanceof SilenceAnomaly || other instanceof SilenceAnomaly) {
+            return one instanceof ErrorAnomaly && one.coincidesWith(other);
+        }
+        long lead = Math.abs(one.period().startSecond() - other.period().startSecond());
+        return one.subject().isProbe() == other.subject().isProbe()
+                && (one.kind() == other.kind() ? isOneLevel(one, other) : lead < MAX_LEAD_SECONDS)
+                && one.period().isNear(other.period(), ChangePointSearch.GAP_SECONDS);
     }
 
     private static Optional<Fault> explaining(Anomaly anomaly, List<Fault> faults) {
