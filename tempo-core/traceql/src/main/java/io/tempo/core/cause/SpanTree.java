@@ -189,16 +189,15 @@ final class SpanTree {
      */
     private int ownerOf(int exception) {
         int span = parent(exception);
-        for (int depth = 0;
-                !hasFailed(span)
-                        && !isOk(span)
-                        && is(span, SpanKind.INTERNAL)
-                        && hasOwnParent(span)
-                        && depth < ErrorPropagation.MAX_DEPTH;
-                depth++) {
+        for (int depth = 0; passesLogsOn(span) && depth < ErrorPropagation.MAX_DEPTH; depth++) {
             span = parent(span);
         }
         return hasFailed(span) ? span : parent(exception);
+    }
+
+    /** Whether what is logged in a span explains the failure of its parent. */
+    boolean passesLogsOn(int span) {
+        return !hasFailed(span) && !isOk(span) && is(span, SpanKind.INTERNAL) && hasOwnParent(span);
     }
 
     /**

@@ -93,7 +93,8 @@ final class FactBuilder {
                     false,
                     ProxyRole.NONE,
                     false,
-                    SpanDimensions.Protocol.OTHER);
+                    SpanDimensions.Protocol.OTHER,
+                    null);
 
     private final TraceTable table;
     private final int[] firstSpan;
@@ -275,7 +276,7 @@ final class FactBuilder {
             int position = naming.get().namingSpanOf(trace);
             named = position < 0 ? -1 : firstSpan[trace] + position;
         }
-        int operation = types.graphQlOperationOf(named < 0 ? top : named);
+        int operation = types.bodyOperationOf(named < 0 ? top : named);
         return operation < 0 ? named : operation;
     }
 

@@ -56,6 +56,8 @@ final class FlatColumns {
                     "traceState",
                     StringField.SPAN_OUTCOME,
                     "outcome",
+                    StringField.SPAN_REQUEST_OUTCOME,
+                    "requestOutcome",
                     NumberField.SPAN_NESTED_SET_PARENT,
                     "nestedSetParent");
 

@@ -59,6 +59,7 @@ enum RollupView {
                     FULL_SERVICE,
                     STATUS,
                     OUTCOME,
+                    Dimension.REQUEST_OUTCOME,
                     KIND,
                     ROOT,
                     NAME,

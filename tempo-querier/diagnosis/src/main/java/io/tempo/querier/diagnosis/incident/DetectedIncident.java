@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A {@link Fault} with its start and end, and the time series in which it was found. Times are Unix
@@ -24,7 +25,8 @@ import java.util.stream.IntStream;
  * @param end the first second after the fault's last time step; if it is ongoing, the end of the
  *     queried time range
  */
-record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
+record DetectedIncident(
+        Fault fault, SeriesSet series, long start, long end, boolean isOngoing, long rangeEnd) {
 
     /**
      * If no later requests show that an anomaly is over, it counts as ongoing for this many time
@@ -75,10 +77,18 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         .filter(Anomaly::isHarmful)
                         .flatMapToInt(one -> IntStream.of(one.from(), one.to()))
                         .summaryStatistics();
-        long start = grid.second(steps.getMin());
-        long last = grid.second(steps.getMax());
-        long uncertain = (long) (UNCERTAIN_STEPS + worst.period().slack()) * grid.stepSeconds();
-        boolean isOngoing = !worst.isOver() && last + uncertain > rangeEnd;
+        int from = steps.getMin();
+        int to = steps.getMax();
+        // A fault covers its first and last step only in part, too little to stand out there.
+        TimeSeries strays = newFailures(fault, series, from - 1);
+        long start =
+                grid.second(
+                        strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1)
+                                ? from - 1
+                                : from);
+        long last = grid.second(strays.stored(to, to + 1) > 0 && !grid.isCoarse(to) ? to + 1 : to);
+        boolean isOngoing =
+                fault.phases().stream().anyMatch(phase -> goesOn(phase, grid, rangeEnd));
         long end = isOngoing ? Math.max(start + 1, rangeEnd) : last;
         boolean isOutage =
                 worst instanceof ErrorAnomaly errors
@@ -86,8 +96,45 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                         && errors.inside().value() >= MOST;
         // After a day, a change is the new baseline.
         return end - start >= TimeGrid.DAY_SECONDS && !isOutage
-                ? new DetectedIncident(fault, series, start, start + TimeGrid.DAY_SECONDS, false)
-                : new DetectedIncident(fault, series, start, end, isOngoing);
+                ? new DetectedIncident(
+                        fault, series, start, start + TimeGrid.DAY_SECONDS, false, rangeEnd)
+                : new DetectedIncident(fault, series, start, end, isOngoing, rangeEnd);
+    }
+
+    /** Adds up a fault's failures, and those of its dependency, that the minutes before lack. */
+    private static TimeSeries newFailures(Fault fault, SeriesSet series, int step) {
+        Anomaly worst = fault.worst();
+        String peer = worst.subject().peer();
+        return series.sum(
+                series.keys().stream()
+                        .filter(key ->
+                                worst.kind() == Anomaly.Kind.FAILURES
+                                        && key.kind() == SeriesKey.Kind.FAILURES
+                                        && (worst.keys().contains(key)
+                                                || (!peer.isEmpty() && key.peer().equals(peer)))
+                                        && series.of(key).stored(step - TimeGrid.SLICE, step) == 0)
+                        .toList());
+    }
+
+    private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
+        int last =
+                phase.main().filter(Anomaly::isHarmful).mapToInt(Anomaly::to).max().orElseThrow();
+        long uncertain =
+                (long) (UNCERTAIN_STEPS + phase.worst().period().slack()) * grid.stepSeconds();
+        return !phase.worst().isOver() && grid.second(last) + uncertain > rangeEnd;
+    }
+
+    /** Returns the incidents that the phases of an outage would be; otherwise only this one. */
+    List<DetectedIncident> phases() {
+        return fault.phases().size() == 1
+                ? List.of(this)
+                : fault.phases().stream().map(phase -> of(phase, series, rangeEnd)).toList();
+    }
+
+    /** Returns the incident of some of the {@link #phases}, which the first of them leads. */
+    DetectedIncident withPhases(Stream<DetectedIncident> phases) {
+        List<Fault> faults = phases.map(DetectedIncident::fault).distinct().toList();
+        return faults.equals(fault.phases()) ? this : of(Fault.of(faults), series, rangeEnd);
     }
 
     Anomaly.Kind kind() {
@@ -127,11 +174,13 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         Anomaly cause = cause();
         ToDoubleFunction<SeriesSet> affected;
         if (cause instanceof ErrorAnomaly) {
-            // The incident may claim any error of its services.
-            Set<String> services = failingServices();
+            // The incident may claim any error of its services, or in calls of their dependencies.
+            Set<CallGraph.Node> failing = failing();
             List<SeriesKey> errors =
                     series.ofAllEnvironments().keys().stream()
-                            .filter(key -> key.kind().isError() && services.contains(key.service()))
+                            .filter(key ->
+                                    key.kind().isError()
+                                            && nodesOf(key).anyMatch(failing::contains))
                             .toList();
             int from = series.grid().stepOf(start);
             int to = series.grid().stepOf(end) + 1;
@@ -143,17 +192,25 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return affected.applyAsDouble(series.ofAllEnvironments()) > affected.applyAsDouble(series);
     }
 
-    /** Returns the services whose errors the incident counts; none unless it is about errors. */
-    private Set<String> failingServices() {
+    /** Returns where the errors that the incident counts occur; empty unless it is about errors. */
+    private Set<CallGraph.Node> failing() {
         return fault.anomalies().stream()
                 .filter(one -> one instanceof ErrorAnomaly && one.kind() == kind())
-                .map(one -> one.subject().service())
+                .flatMap(one -> nodesOf(one.subject()))
                 .collect(Collectors.toSet());
     }
 
+    private static Stream<CallGraph.Node> nodesOf(SeriesKey errors) {
+        return Stream.of(
+                        CallGraph.service(errors.service()),
+                        new CallGraph.Node(errors.peer(), false))
+                .filter(node -> node.isService() || !node.name().isEmpty());
+    }
+
     /**
-     * Returns whether another incident has errors in one of this one's services, at the same time
-     * and in the same environment. One that was found among a filter's traces has all environments.
+     * Returns whether another incident has errors in one of this one's services or dependencies, at
+     * the same time and in the same environment. One that was found among a filter's traces has all
+     * environments.
      */
     boolean competesWith(DetectedIncident other) {
         return !equals(other)
@@ -162,7 +219,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                 && (series.environment().isEmpty()
                         || other.series.environment().isEmpty()
                         || series.environment().equals(other.series.environment()))
-                && !Collections.disjoint(failingServices(), other.failingServices());
+                && !Collections.disjoint(failing(), other.failing());
     }
 
     IncidentId id() {
@@ -175,6 +232,17 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
      */
     boolean hasCauseOf(IncidentId id) {
         return id().cause().equals(id.cause()) || idIn("").cause().equals(id.cause());
+    }
+
+    /**
+     * Returns whether an ID may be that of an incident which is now a part of this one: a phase, or
+     * an anomaly that was listed before a worse one explained it.
+     */
+    boolean succeeds(IncidentId id) {
+        return Stream.concat(fault.phases().stream(), fault.anomalies().stream().map(fault::alone))
+                .anyMatch(part ->
+                        new DetectedIncident(part, series, start, end, isOngoing, rangeEnd)
+                                .hasCauseOf(id));
     }
 
     private IncidentId idIn(String environment) {
@@ -220,7 +288,10 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
 
     /** Returns whether the incident may continue beyond the time that was read. */
     boolean isCutOff() {
-        return isOngoing && fault.worst().to() + UNCERTAIN_STEPS >= series.grid().steps();
+        return isOngoing
+                && fault.phases().stream()
+                        .anyMatch(
+                                one -> one.worst().to() + UNCERTAIN_STEPS >= series.grid().steps());
     }
 
     /**
@@ -228,20 +299,25 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
      * traffic since.
      */
     boolean hasRecovered() {
-        Anomaly worst = fault.worst();
+        return !isOngoing && fault.phases().stream().map(Fault::worst).allMatch(this::hasEnded);
+    }
+
+    private boolean hasEnded(Anomaly worst) {
         SeriesKey subject = worst.subject();
         TimeSeries requests =
                 switch (worst) {
                     case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
                     case SilenceAnomaly _ -> series.sum(worst.keys());
                 };
-        return !isOngoing
-                && (worst.isOver()
-                        || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS);
+        return worst.isOver()
+                || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS;
     }
 
     /** Returns whether this incident has the culprit of an earlier one, and soon follows it. */
     boolean repeats(DetectedIncident earlier) {
+        if (fault.phases().size() > 1) {
+            return phases().stream().anyMatch(phase -> phase.repeats(earlier));
+        }
         return start <= earlier.end + Incidents.RECURRENCE.toSeconds()
                 && kind() == earlier.kind()
                 && fault.affectsUsers(fault.worst())

@@ -12,6 +12,7 @@ import java.util.function.IntToDoubleFunction;
  * so.
  *
  * @param isBlackout whether all services were silent
+ * @param isAnswering whether calls to the service still succeed, so that only its spans are missing
  * @param usualPerSecond the requests per second in the hour before
  * @param expected the requests that should have arrived
  * @param arrived the requests that did arrive
@@ -26,6 +27,7 @@ record SilenceAnomaly(
         Map<SeriesKey, Integer> buckets,
         boolean isHarmful,
         boolean isBlackout,
+        boolean isAnswering,
         double usualPerSecond,
         double expected,
         RequestSums arrived,
@@ -81,6 +83,7 @@ record SilenceAnomaly(
                 buckets,
                 isHarmful,
                 isBlackout,
+                false,
                 usualPerSecond,
                 expected,
                 arrived,

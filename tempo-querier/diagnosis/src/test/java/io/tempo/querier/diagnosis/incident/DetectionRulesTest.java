@@ -27,6 +27,20 @@ class DetectionRulesTest {
     private static final int START = -2 * HOUR;
     private static final int NOW = 30 * MINUTE;
 
+    /** In its first minutes, the median of the few slices of a baseline is often far too low. */
+    @Test
+    void aConstantErrorOfAYoungRouteIsNoIncident() throws Exception {
+        GeneratedSeries series =
+                new GeneratedSeries()
+                        .add(REQUESTS, -600, 3000, 12)
+                        .add(FAILURES, -550, -300, 150, 1, 1)
+                        .add(FAILURES, -300, 0, 28, 1, 1)
+                        .add(FAILURES, 0, 600, 14, 1, 1)
+                        .add(FAILURES, 600, 3000, 21, 1, 1);
+
+        assertThat(series.at(3000)).isEmpty();
+    }
+
     @Test
     void fiveRequestsMustFail() throws Exception {
         assertLimit(4, 5, failed -> steady(10).add(FAILURES, 0, 10, failed));

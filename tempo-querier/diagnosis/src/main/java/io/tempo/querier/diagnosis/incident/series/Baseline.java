@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident.series;
 
+import io.tempo.querier.diagnosis.statistics.Occurrences;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,6 +29,11 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
      */
     private static final double OUTLIER_REQUESTS = 4;
 
+    /**
+     * The median of fewer slices may be far too low by chance, and make the others look abnormal.
+     */
+    private static final int RELIABLE_SLICES = 5;
+
     /** From this share of failed or slow requests on, the durations of a time are no baseline. */
     public static final double DISTORTING_SHARE = 0.25;
 
@@ -50,14 +57,25 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
         for (Baseline slice : slices) {
             double expected = median * slice.all.requests();
             if (slice.share() <= median
-                    || slice.bad.requests()
-                            < OUTLIER_FACTOR * expected + OUTLIER_REQUESTS * weight) {
+                    || slice.bad.requests() < OUTLIER_FACTOR * expected + OUTLIER_REQUESTS * weight
+                    || (slices.size() < RELIABLE_SLICES && !slice.exceeds(usual))) {
                 usual =
                         new Baseline(
                                 limits, end, usual.all.plus(slice.all), usual.bad.plus(slice.bad));
             }
         }
         return usual;
+    }
+
+    private boolean exceeds(Baseline lower) {
+        return new Occurrences(
+                        bad.requests(),
+                        all.requests(),
+                        lower.bad.requests(),
+                        lower.all.requests(),
+                        bad.plus(lower.bad).storedShare())
+                .trend()
+                .isIncrease();
     }
 
     /** Returns the share of the requests that failed or were slow; 0 if there are no requests. */
