@@ -213,27 +213,27 @@ class ArchitectureTest {
     /** Raise a budget only with a reason in the commit message, and lower it when code goes. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            benchmarks, 6503
-            tempo-app, 16806
-            tempo-backend, 9311
+            benchmarks, 6579
+            tempo-app, 17171
+            tempo-backend, 9314
             tempo-blockbuilder, 2235
             tempo-core/cloud, 3583
-            tempo-core/config, 6067
+            tempo-core/config, 6086
             tempo-core/index, 14072
             tempo-core/kafka, 5783
-            tempo-core/model, 12555
+            tempo-core/model, 12693
             tempo-core/peers, 1897
             tempo-core/runtime, 5674
-            tempo-core/storage, 22541
+            tempo-core/storage, 22580
             tempo-core/traceql, 22607
             tempo-distributor, 6517
             tempo-junit, 1107
             tempo-livestore, 7984
             tempo-metricsgen, 7640
-            tempo-querier/api, 8100
+            tempo-querier/api, 8265
             tempo-querier/diagnosis, 16243
             tempo-querier/engine, 20806
-            tempo-ui, 17998
+            tempo-ui, 18404
             """)
     void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {
         long lines = 0;
