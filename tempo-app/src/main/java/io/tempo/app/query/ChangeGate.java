@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.changes.ChangeReport.Change;
 import io.tempo.querier.diagnosis.changes.ChangeReport.Finding;
 import io.tempo.querier.diagnosis.changes.ChangeReport.Node;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -24,6 +25,9 @@ record ChangeGate(Set<Kind> kinds, double thresholdPercent) {
 
     /** With fewer requests on a side, even a large change may not be statistically significant. */
     static final int MIN_REQUESTS = 20;
+
+    /** Further calls make a request slower if they add more than this share of its time. */
+    private static final double MIN_ADDED_TIME = 0.2;
 
     /** A regression, with its {@code kind} in a finding. */
     enum Kind {
@@ -88,11 +92,38 @@ record ChangeGate(Set<Kind> kinds, double thresholdPercent) {
                         Stream.of(new Change(finding.kind(), finding.before(), finding.after())),
                         finding.further().stream())
                 .filter(change -> !(isRoot && change.kind().equals(Kind.CALLS.inFindings)))
+                .flatMap(change ->
+                        change.kind().equals(Kind.CALLS.inFindings)
+                                ? Stream.concat(Stream.of(change), slowerRequests(finding, report))
+                                : Stream.of(change))
                 .filter(change ->
                         kinds.stream().anyMatch(kind -> kind.inFindings.equals(change.kind())))
                 .anyMatch(change ->
                         thresholdPercent == 0
                                 || change.after() > change.before() * (1 + thresholdPercent / 100));
+    }
+
+    /**
+     * The requests that take longer because of a finding's further calls. Calls that run in
+     * parallel, or replace others, may add nothing, so the request's own time must have grown too.
+     */
+    private static Stream<Change> slowerRequests(Finding finding, ChangeReport report) {
+        List<Change> slower = new ArrayList<>();
+        Node root = null;
+        // The tree is in depth-first order.
+        for (Node node : report.tree()) {
+            root = node.parent() == null ? node : root;
+            if (finding.nodes().contains(node.id())
+                    && root.baseline() != null
+                    && root.current() != null) {
+                double before = root.baseline().totalMs();
+                double added = Math.min(finding.deltaMs(), root.current().totalMs() - before);
+                if (added > MIN_ADDED_TIME * before) {
+                    slower.add(new Change(Kind.SLOWER.inFindings, before, before + added));
+                }
+            }
+        }
+        return slower.stream();
     }
 
     private static boolean isRegression(String kindInFindings) {

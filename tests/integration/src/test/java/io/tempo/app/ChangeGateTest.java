@@ -117,7 +117,8 @@ class ChangeGateTest {
                         new Version("faster", 40, 5, 1, 0), "",
                         new Version("slower", FEWEST, 60, 1, 0), "slower",
                         new Version("failing", 40, 20, 1, 2), "errors",
-                        new Version("chatty", 40, 20, 5, 0), "calls",
+                        new Version("chatty", 40, 20, 5, 0), "calls slower",
+                        new Version("split", 40, 4, 5, 0), "calls",
                         new Version("both", 40, 60, 1, 2), "slower errors");
         try (TestTempo tempo = TestTempo.start(folder)) {
             tempo.send(TempoClient.OTLP, Version.MAIN.spans());
@@ -144,6 +145,8 @@ class ChangeGateTest {
                                     .code())
                     .isEqualTo(5);
             assertThat(gate(tempo, "slower", "--fail-on=slower", "--threshold=250").code())
+                    .isZero();
+            assertThat(gate(tempo, "chatty", "--fail-on=slower", "--threshold=500").code())
                     .isZero();
             assertThat(gate(tempo, "slower").code()).isZero();
             assertThat(gate(tempo, "few", "--fail-on=slower").err())
@@ -182,7 +185,7 @@ class ChangeGateTest {
         script(
                 "run-tests",
                 "curl -sf -H 'Content-Type: application/x-protobuf' --data-binary @checked-out.otlp"
-                    + " $OTEL_EXPORTER_OTLP_ENDPOINT/v1/traces");
+                        + " $OTEL_EXPORTER_OTLP_ENDPOINT/v1/traces");
         Files.write(folder.resolve("main.otlp"), Version.MAIN.spans());
         Files.write(
                 folder.resolve("candidate.otlp"), new Version("candidate", 40, 60, 1, 0).spans());
