@@ -68,7 +68,7 @@ record ChangeGate(Set<Kind> kinds, double thresholdPercent) {
         }
         if (!hasEnoughRequests(report)) {
             throw undecided(
-                    "most requests must begin with an operation that has at least %d requests on each side"
+                    "most requests of each side must begin with an operation that has at least %d requests on both"
                             .formatted(MIN_REQUESTS),
                     ExitCodes.UNKNOWN);
         }
@@ -131,17 +131,21 @@ record ChangeGate(Set<Kind> kinds, double thresholdPercent) {
     }
 
     private static boolean hasEnoughRequests(ChangeReport report) {
-        int comparable = 0;
+        int ofCurrent = 0;
+        int ofBaseline = 0;
         for (Node node : report.tree()) {
             if (node.parent() == null
                     && node.current() != null
                     && node.baseline() != null
                     && Math.min(node.current().requests(), node.baseline().requests())
                             >= MIN_REQUESTS) {
-                comparable += node.current().requests();
+                ofCurrent += node.current().requests();
+                ofBaseline += node.baseline().requests();
             }
         }
-        return 2 * comparable > report.current().sample().traces()
+        // Tests that have stopped early leave most of the baseline without a counterpart.
+        return 2 * ofCurrent > report.current().sample().traces()
+                && 2 * ofBaseline > report.baseline().sample().traces()
                 && !report.current().empty()
                 && !report.baseline().empty();
     }

@@ -158,6 +158,32 @@ class ChangeGateTest {
     }
 
     @Test
+    void aVersionThatLacksMostRequestsOfTheBaselineDoesNotPass() throws Exception {
+        TracesData.Builder otherRoute =
+                TracesData.parseFrom(new Version("main", 100, 20, 1, 0).spans()).toBuilder();
+        for (Span.Builder span :
+                otherRoute
+                        .getResourceSpansBuilder(0)
+                        .getScopeSpansBuilder(0)
+                        .getSpansBuilderList()) {
+            span.setName(span.getName().replace("/cart", "/pay"))
+                    .setTraceId(
+                            span.getTraceId()
+                                    .substring(8)
+                                    .concat(span.getTraceId().substring(0, 8)));
+        }
+        try (TestTempo tempo = TestTempo.start(folder)) {
+            tempo.send(TempoClient.OTLP, Version.MAIN.spans());
+            tempo.send(TempoClient.OTLP, otherRoute.build().toByteArray());
+            tempo.send(TempoClient.OTLP, new Version("aborted", 40, 20, 1, 0).spans());
+
+            Outcome outcome = gate(tempo, "aborted", "--fail-on=slower,errors,calls");
+
+            assertThat(outcome.code()).as("%s", outcome).isEqualTo(4);
+        }
+    }
+
+    @Test
     @FullSuite
     @EnabledOnOs(OS.LINUX)
     void theRecipeOfTheManualFailsASlowerVersion() throws Exception {
