@@ -41,7 +41,10 @@ public final class PieceWriter {
                         content.accept(new PieceWriter(response));
                         response.close();
                     } catch (CompletionException gone) {
-                        response.close(gone.getCause());
+                        // Closing with the cancellation of a client that has left would throw.
+                        if (response.isOpen()) {
+                            response.close(gone.getCause());
+                        }
                     } catch (RuntimeException | Error e) {
                         response.close(e);
                         throw e;
