@@ -193,7 +193,16 @@ public final class TempoApi implements AutoCloseable {
      * @throws CommandFailedException as {@link #get}
      */
     public ServedTraces trace(ApiRequest request) throws CommandFailedException {
-        return traces(prototype.copy(), request);
+        return trace(request, MAX_RESPONSE_BYTES);
+    }
+
+    /**
+     * The same with another limit on the size of the response.
+     *
+     * @throws TooLargeException if it has more than {@code maxBytes}
+     */
+    public ServedTraces trace(ApiRequest request, long maxBytes) throws CommandFailedException {
+        return traces(prototype.copy(), request, maxBytes);
     }
 
     /**
@@ -205,15 +214,19 @@ public final class TempoApi implements AutoCloseable {
     public ServedTraces traces(List<TraceId> ids) throws CommandFailedException {
         ObjectNode body = Json.MAPPER.createObjectNode();
         ids.forEach(id -> body.withArrayProperty("traceIds").add(id.toHex()));
-        return traces(posting(body.toString()), new ApiRequest("api", "v2", "traces", "batch").with("log_records", "spans"));
+        ApiRequest request = new ApiRequest("api", "v2", "traces", "batch").with("log_records", "spans");
+        return traces(posting(body.toString()), request, MAX_RESPONSE_BYTES);
     }
 
-    private ServedTraces traces(HttpRequest.Builder builder, ApiRequest request) throws CommandFailedException {
-        HttpResponse<byte[]> response = send(builder.setHeader("Accept", "application/protobuf"), request);
+    private ServedTraces traces(HttpRequest.Builder builder, ApiRequest request, long maxBytes) throws CommandFailedException {
+        HttpResponse<byte[]> response = checked(exchange(builder.setHeader("Accept", "application/protobuf"), request, maxBytes));
         try {
             return ServedTraces.of(response.body(), caveats(response));
         } catch (IOException e) {
             throw new CommandFailedException(base + " did not answer with a trace in protobuf: is it a Tempo server?", e);
+        } catch (OutOfMemoryError e) {
+            // Columns grow by doubling, so their need is not known beforehand. They are garbage by now.
+            throw TooLargeException.forHeap("the response");
         }
     }
 
@@ -309,9 +322,9 @@ public final class TempoApi implements AutoCloseable {
     /** These pages are below a proxy's path, but not below {@code http_api_prefix}. */
     private HttpResponse<byte[]> operatorPage(String path, Duration most) throws CommandFailedException {
         URI below = URI.create(base + path);
-        HttpResponse<byte[]> response = exchange(prototype.copy().uri(below).build(), most, false);
+        HttpResponse<byte[]> response = exchange(prototype.copy().uri(below).build(), most, false, MAX_RESPONSE_BYTES);
         return response.statusCode() == 404 && !below.getPath().equals(path)
-                ? exchange(prototype.copy().uri(below.resolve(path)).build(), most, false)
+                ? exchange(prototype.copy().uri(below.resolve(path)).build(), most, false, MAX_RESPONSE_BYTES)
                 : response;
     }
 
@@ -371,14 +384,19 @@ public final class TempoApi implements AutoCloseable {
 
     private HttpResponse<byte[]> exchange(HttpRequest.Builder builder, ApiRequest request)
             throws CommandFailedException {
-        return exchange(builder.uri(URI.create(base + request.target())).build(), timeout, true);
+        return exchange(builder, request, MAX_RESPONSE_BYTES);
     }
 
-    private HttpResponse<byte[]> exchange(HttpRequest sent, Duration most, boolean isQuery)
+    private HttpResponse<byte[]> exchange(HttpRequest.Builder builder, ApiRequest request, long maxBytes)
+            throws CommandFailedException {
+        return exchange(builder.uri(URI.create(base + request.target())).build(), timeout, true, maxBytes);
+    }
+
+    private HttpResponse<byte[]> exchange(HttpRequest sent, Duration most, boolean isQuery, long maxBytes)
             throws CommandFailedException {
         long began = System.nanoTime();
         CompletableFuture<HttpResponse<byte[]>> pending =
-                client.sendAsync(sent, HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
+                client.sendAsync(sent, HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), maxBytes));
         HttpResponse<byte[]> response;
         try {
             if (isQuery) {

@@ -19,6 +19,8 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -46,7 +48,19 @@ final class ServerTracesById implements ExportSource {
     private final Collection<TraceId> ids;
     private final Notices notices;
 
+    /** The size of all responses that may be in memory at once. */
+    private final long maxBytes;
+
     ServerTracesById(TempoApi api, Collection<TraceId> ids, Notices notices) {
+        this(
+                api,
+                ids,
+                notices,
+                Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 5));
+    }
+
+    ServerTracesById(TempoApi api, Collection<TraceId> ids, Notices notices, long maxBytes) {
+        this.maxBytes = maxBytes;
         this.api = api;
         this.ids = ids;
         this.notices = notices;
@@ -84,14 +98,15 @@ final class ServerTracesById implements ExportSource {
 
     private void readEach(List<TraceId> batch, TraceOutput output)
             throws IOException, CommandFailedException {
-        Deque<Future<Answer>> asked = new ArrayDeque<>();
+        Deque<Future<Optional<Answer>>> asked = new ArrayDeque<>();
+        Queue<TraceId> large = new ConcurrentLinkedQueue<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 for (TraceId id : batch) {
                     if (asked.size() == REQUESTS) {
                         write(asked.remove(), output);
                     }
-                    asked.add(threads.submit(() -> trace(id.toHex())));
+                    asked.add(threads.submit(() -> smallTrace(id, large)));
                 }
                 while (!asked.isEmpty()) {
                     write(asked.remove(), output);
@@ -100,20 +115,45 @@ final class ServerTracesById implements ExportSource {
                 threads.shutdownNow();
             }
         }
+        // Alone, each has all the memory.
+        for (TraceId id : large.stream().sorted().toList()) {
+            write(largeTrace(id), output);
+        }
     }
 
     /** An answer of the server. */
     private record Answer(String id, ServedTraces trace) {}
 
-    private Answer trace(String id) throws CommandFailedException {
-        return new Answer(
-                id,
-                api.trace(new ApiRequest("api", "v2", "traces", id).with("log_records", "spans")));
+    /** Adds the ID to {@code large} instead if the trace exceeds its share of the memory. */
+    private Optional<Answer> smallTrace(TraceId id, Queue<TraceId> large)
+            throws CommandFailedException {
+        try {
+            return Optional.of(trace(id.toHex(), maxBytes / REQUESTS));
+        } catch (TooLargeException e) {
+            large.add(id);
+            return Optional.empty();
+        }
     }
 
-    private void write(Future<Answer> asked, TraceOutput output)
+    private Answer largeTrace(TraceId id) throws CommandFailedException {
+        try {
+            return trace(id.toHex(), maxBytes);
+        } catch (TooLargeException e) {
+            throw new CommandFailedException("trace " + id.toHex() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private Answer trace(String id, long limitBytes) throws CommandFailedException {
+        return new Answer(
+                id,
+                api.trace(
+                        new ApiRequest("api", "v2", "traces", id).with("log_records", "spans"),
+                        limitBytes));
+    }
+
+    private void write(Future<Optional<Answer>> asked, TraceOutput output)
             throws IOException, CommandFailedException {
-        Answer answer;
+        Optional<Answer> answer;
         try {
             answer = asked.get();
         } catch (ExecutionException e) {
@@ -125,6 +165,12 @@ final class ServerTracesById implements ExportSource {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted");
         }
+        if (answer.isPresent()) {
+            write(answer.get(), output);
+        }
+    }
+
+    private void write(Answer answer, TraceOutput output) throws IOException {
         if (lacksStoredSpans(answer.trace)) {
             // Unread data is the same for most traces, and is named once.
             String message = answer.trace.message();

@@ -196,6 +196,24 @@ class ServerTracesTest {
     }
 
     @Test
+    void aLargeTraceGetsAllTheMemoryOrIsNamed() throws Exception {
+        message = "x".repeat(1000);
+        List<TraceId> ids = List.of(new TraceId(0, 1), new TraceId(0, 2), new TraceId(0, 3));
+        Analyser output = new Analyser();
+        try (TempoApi api =
+                new TempoApi(
+                        "http://localhost:" + server.getAddress().getPort(),
+                        Duration.ofMinutes(1))) {
+            new ServerTracesById(api, ids, notices, 2000).read(output);
+
+            assertThat(output.analysis(1).sample().traces()).isEqualTo(ids.size());
+            assertThatThrownBy(() -> new ServerTracesById(api, ids, notices, 1000).read(output))
+                    .hasMessageStartingWith("trace " + ids.getFirst().toHex())
+                    .hasMessageContaining("does not fit");
+        }
+    }
+
+    @Test
     void aServerThatIgnoresTheRandomOrderGivesNoSample() {
         for (int i = 1; i <= 20; i++) {
             stored.add(new Stored(new TraceId(0, i), (100L + i) * SECOND, 5));
