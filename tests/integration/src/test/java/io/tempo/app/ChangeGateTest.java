@@ -75,11 +75,12 @@ class ChangeGateTest {
                     spans.addSpans(
                             span(trace, 2 + query, "SELECT prices", now, end, fails && query == 0)
                                     .setParentSpanId(Traces.spanId(1))
-                                    .setKindValue(3));
+                                    .setKind(Span.SpanKind.SPAN_KIND_CLIENT));
                     now = end;
                 }
                 spans.addSpans(
-                        span(trace, 1, "GET /cart", start, now + 1_000_000, fails).setKindValue(2));
+                        span(trace, 1, "GET /cart", start, now + 1_000_000, fails)
+                                .setKind(Span.SpanKind.SPAN_KIND_SERVER));
             }
             return TracesData.newBuilder().addResourceSpans(resource).build().toByteArray();
         }
@@ -92,7 +93,12 @@ class ChangeGateTest {
                     .setName(name)
                     .setStartTimeUnixNano(start)
                     .setEndTimeUnixNano(end)
-                    .setStatus(Status.newBuilder().setCodeValue(fails ? 2 : 0));
+                    .setStatus(
+                            Status.newBuilder()
+                                    .setCode(
+                                            fails
+                                                    ? Status.StatusCode.STATUS_CODE_ERROR
+                                                    : Status.StatusCode.STATUS_CODE_UNSET));
         }
     }
 
