@@ -144,7 +144,7 @@ final class CommandCosts implements Callable<Void> {
                                         "tenant-" + id,
                                         "/api/overrides",
                                         "{\"metrics_generator\": {\"collection_interval\":"
-                                            + " \"30s\"}}")
+                                                + " \"30s\"}}")
                                 .header("If-Match", "0"));
     }
 

@@ -91,7 +91,7 @@ record ServerTraces(TempoApi api, Query query, Range<Instant> range, int pageSiz
                 if (TraceOrder.shareUpTo(trace.id()) < reached) {
                     throw new CommandFailedException(
                             "this server cannot draw a uniform sample: read its storage, with"
-                                + " --config.file or the --storage options");
+                                    + " --config.file or the --storage options");
                 }
                 reached = TraceOrder.shareUpTo(trace.id());
                 if (trace.startsIn(range) && sample.size() <= traces) {

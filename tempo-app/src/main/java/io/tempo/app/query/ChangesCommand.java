@@ -61,7 +61,7 @@ final class ChangesCommand extends SelectionCommand {
             paramLabel = "KIND",
             description =
                     "exit with 5 if a finding is of one of these kinds: slower, errors, calls; and"
-                        + " with 3 or 4 if the data cannot rule that out")
+                            + " with 3 or 4 if the data cannot rule that out")
     private List<ChangeGate.Kind> failOn = new ArrayList<>();
 
     @Option(
@@ -69,7 +69,7 @@ final class ChangesCommand extends SelectionCommand {
             paramLabel = "PERCENT",
             description =
                     "with --fail-on: only if the time, the error rate or the calls have grown by"
-                        + " more than this (default: 0)")
+                            + " more than this (default: 0)")
     private double thresholdPercent;
 
     @Override

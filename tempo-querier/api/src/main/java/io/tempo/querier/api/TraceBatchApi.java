@@ -50,7 +50,7 @@ final class TraceBatchApi {
                                 new ApiException(
                                         HttpStatus.UNPROCESSABLE_ENTITY,
                                         "the traces are too large for one response: ask for fewer,"
-                                            + " and for a large one with /api/v2/traces/{id}"));
+                                                + " and for a large one with /api/v2/traces/{id}"));
         ResponseFormat format = call.format();
         Caveats caveats = call.caller().caveats();
         TracesData.Builder all = TracesData.newBuilder();
