@@ -214,7 +214,7 @@ class ArchitectureTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             benchmarks, 6579
-            tempo-app, 17171
+            tempo-app, 17242
             tempo-backend, 9314
             tempo-blockbuilder, 2235
             tempo-core/cloud, 3583
@@ -230,7 +230,7 @@ class ArchitectureTest {
             tempo-junit, 1107
             tempo-livestore, 7984
             tempo-metricsgen, 7640
-            tempo-querier/api, 8265
+            tempo-querier/api, 8267
             tempo-querier/diagnosis, 16243
             tempo-querier/engine, 20806
             tempo-ui, 18404

@@ -15,7 +15,7 @@ final class HelpTest {
         Outcome help = Outcome.of(argument);
         assertThat(help.code()).isZero();
         assertThat(help.out()).contains("tempo help flags");
-        assertThat(help.out().lines()).hasSizeLessThanOrEqualTo(31);
+        assertThat(help.out().lines()).hasSizeLessThanOrEqualTo(32);
         for (String command : Main.commandLine().getSubcommands().keySet()) {
             assertThat(help.out()).containsPattern("\n  " + command + " +[A-Z]");
         }

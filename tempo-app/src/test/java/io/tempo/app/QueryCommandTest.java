@@ -2,11 +2,16 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 
+import io.tempo.core.json.Json;
+import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.Caveats;
+import io.tempo.core.tempopb.Trace;
+import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.api.response.TraceBody;
 
 import org.junit.jupiter.api.AfterEach;
@@ -47,13 +52,24 @@ class QueryCommandTest {
                 exchange -> {
                     asked.add(exchange.getRequestURI());
                     headers.add(exchange.getRequestHeaders());
-                    byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+                    boolean isProtobuf = exchange.getRequestHeaders().getFirst("Accept").equals("application/protobuf");
+                    byte[] bytes = isProtobuf && status == 200 ? traceInProtobuf(body) : body.getBytes(StandardCharsets.UTF_8);
                     responseHeaders.forEach(exchange.getResponseHeaders()::add);
                     exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
                     exchange.getResponseBody().write(bytes);
                     exchange.close();
                 });
         server.start();
+    }
+
+    private static byte[] traceInProtobuf(String json) throws IOException {
+        JsonNode response = Json.MAPPER.readTree(json);
+        byte[] trace = response.has("trace") ? OtlpJson.toProtobuf(response.get("trace").toString().getBytes(StandardCharsets.UTF_8)) : new byte[0];
+        return TraceByIDResponse.newBuilder()
+                .setTrace(Trace.parseFrom(trace))
+                .setMessage(response.path("message").asText())
+                .build()
+                .toByteArray();
     }
 
     @AfterEach
