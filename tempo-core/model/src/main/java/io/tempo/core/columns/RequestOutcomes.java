@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>A server span below another one of its service, with no call between them, belongs to the
  *       same request. Frameworks such as Fastify add one below that of the HTTP server. The request
- *       fails if either span does.
+ *       fails if either span does, unless the outer one was refused or cancelled.
  *   <li>A consumer span that only receives the messages for the consumer spans below it.
  * </ul>
  */
@@ -78,7 +78,9 @@ public final class RequestOutcomes {
             if (kinds[span] == KIND_SERVER) {
                 int outer = outermostServer(table, kinds, parents, span);
                 if (outer != span && ids[outer] != NO_REQUEST) {
-                    ids[outer] = BY_ID.get(ids[outer]).worse(outcomes.apply(span)).ordinal();
+                    if (outcomes.apply(outer) == SpanOutcome.OK) {
+                        ids[outer] = BY_ID.get(ids[outer]).worse(outcomes.apply(span)).ordinal();
+                    }
                     ids[span] = NO_REQUEST;
                 }
             } else if (kinds[span] == KIND_CONSUMER

@@ -78,6 +78,21 @@ class SpanMeaningsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInnerErrorThatIsAnsweredWith404FailsNoRequest(boolean isSplit) throws Exception {
+        Call inner = server("users", 1).named("inner").failing("no such user");
+        source.add(1000, 3, server("users", 1, inner).with(STATUS, "404"));
+        source.inBlocks(one ->
+                isSplit && one.getScopeSpans(0).getSpans(0).getName().equals("inner") ? 1 : 0);
+
+        assertThat(source.map(ALL).nodes())
+                .extracting(ServiceMap.Node::requests, ServiceMap.Node::failed)
+                .containsExactly(tuple(3L, 0L));
+        assertThat(source.count("{ span:requestOutcome = `refused` }")).isEqualTo(3);
+        assertThat(source.count("{ trace:outcome = `refused` }")).isEqualTo(3);
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "CLIENT, redis: nil, db.system, redis, refused",
         "CLIENT, sql: no rows in result set, db.system, mysql, refused",

@@ -393,12 +393,9 @@ public final class CallCounts {
                     replaceRequest(orphan.span(), null, spec, ofChild);
                     if (child.request() != null
                             && child.request() != SpanOutcome.OK
+                            && parent.type().outcome() == SpanOutcome.OK
                             && recounted.add(parent)) {
-                        replaceRequest(
-                                parent,
-                                child.request().worse(parent.type().outcome()),
-                                spec,
-                                ofParent);
+                        replaceRequest(parent, child.request(), spec, ofParent);
                     }
                 } else if (parent.type().receivesFor(child) && recounted.add(parent)) {
                     replaceRequest(parent, null, spec, ofParent);

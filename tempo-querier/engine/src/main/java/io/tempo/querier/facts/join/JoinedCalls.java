@@ -61,8 +61,9 @@ public final class JoinedCalls implements CallSpans {
             } else if (parent >= 0
                     && requests[span] != null
                     && type(span).continuesRequestOf(type(parent))) {
-                requests[parent] =
-                        requests[parent] == null ? null : requests[parent].worse(requests[span]);
+                if (requests[parent] != null && type(parent).outcome() == SpanOutcome.OK) {
+                    requests[parent] = requests[parent].worse(requests[span]);
+                }
                 requests[span] = null;
             }
         }
