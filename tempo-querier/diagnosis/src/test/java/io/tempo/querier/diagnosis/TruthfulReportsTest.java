@@ -75,6 +75,21 @@ class TruthfulReportsTest {
     }
 
     @Test
+    void theChartOfAnOutageHasTheErrorsOfAllItsPhases() throws Exception {
+        add(
+                1500,
+                second ->
+                        second < 900 || second >= 1140
+                                ? cached(5, "")
+                                : cached(5, second < 1020 ? "i/o timeout" : "connection refused"));
+
+        var chart = withId(incidentsAt(1499).getFirst().id()).getFirst().chart();
+        double failingSeconds =
+                chart.values().stream().mapToDouble(rate -> rate * chart.stepMs() / 1000.0).sum();
+        assertThat(failingSeconds).isEqualTo(240);
+    }
+
+    @Test
     void aLongSlowdownWithAFewTimeoutsIsASlowdown() throws Exception {
         add(
                 1500,

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.Share;
@@ -10,6 +11,7 @@ import io.tempo.querier.facts.ReportNumbers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Computes the chart of an incident, such as its error rate over time, from the series in which the
@@ -45,7 +47,7 @@ final class IncidentChart {
         long unit = grid.seconds(grid.stepOf(from), grid.stepOf(from) + 1);
         long step = unit * Math.max(1, Math.ceilDiv(end - from, unit * MAX_POINTS));
         long first = Math.floorDiv(from, step) * step;
-        Measure measure = measureOf(measured, series);
+        Measure measure = measureOf(measured, incident.detected().fault(), series);
         List<Double> values = new ArrayList<>();
         for (long second = first; second < end; second += step) {
             Double value =
@@ -61,8 +63,24 @@ final class IncidentChart {
                 values);
     }
 
-    private static Measure measureOf(Anomaly anomaly, SeriesSet series) {
-        TimeSeries own = series.sum(anomaly.keys());
+    /** Adds the errors of earlier and later phases, which would otherwise look like a recovery. */
+    private static List<SeriesKey> keysOf(Anomaly measured, Fault fault) {
+        SeriesKey subject = measured.subject();
+        Stream<SeriesKey> ofPhases =
+                fault.anomalies().stream()
+                        .filter(one -> one instanceof ErrorAnomaly && one.kind() == measured.kind())
+                        .filter(one -> !one.coincidesWith(measured))
+                        .flatMap(one -> one.keys().stream())
+                        .filter(key ->
+                                key.service().equals(subject.service())
+                                        && key.isProbe() == subject.isProbe()
+                                        && (subject.route().isEmpty()
+                                                || key.route().equals(subject.route())));
+        return Stream.concat(measured.keys().stream(), ofPhases).distinct().toList();
+    }
+
+    private static Measure measureOf(Anomaly anomaly, Fault fault, SeriesSet series) {
+        TimeSeries own = series.sum(keysOf(anomaly, fault));
         String route = anomaly.subject().route();
         String of = route.isEmpty() ? "" : " of " + route;
         return switch (anomaly) {
