@@ -90,6 +90,20 @@ class TruthfulReportsTest {
     }
 
     @Test
+    void anOutageBeginsAndEndsWithItsSlowPhases() throws Exception {
+        add(
+                1500,
+                second ->
+                        cached(
+                                second >= 600 && second < 1200 ? 900 : 5,
+                                second >= 840 && second < 960 ? "i/o timeout" : ""));
+
+        assertThat(incidentsAt(1499))
+                .extracting(one -> one.time().startUnixMs(), one -> one.time().endUnixMs())
+                .containsExactly(tuple(at(600).toEpochMilli(), at(1200).toEpochMilli()));
+    }
+
+    @Test
     void aLongSlowdownWithAFewTimeoutsIsASlowdown() throws Exception {
         add(
                 1500,

@@ -134,13 +134,18 @@ final class IncidentDescriber {
     /** Makes the times more precise than a step, from the first and last affected request. */
     private IncidentReport.Time time(Findings.Requests requests) {
         TimeGrid grid = detected.series().grid();
+        // The requests are those of the leading phase's kind, and say nothing about the others.
+        List<DetectedIncident> alike =
+                detected.phases().stream().filter(one -> one.kind() == detected.kind()).toList();
         long start =
-                Math.clamp(
-                        requests.firstUnixMs(),
-                        1000 * detected.start(),
-                        1000 * grid.second(grid.stepOf(detected.start()) + 1));
+                alike.stream().allMatch(one -> one.start() > detected.start())
+                        ? 1000 * detected.start()
+                        : Math.clamp(
+                                requests.firstUnixMs(),
+                                1000 * detected.start(),
+                                1000 * grid.second(grid.stepOf(detected.start()) + 1));
         long end =
-                detected.isOngoing()
+                detected.isOngoing() || alike.stream().allMatch(one -> one.end() < detected.end())
                         ? 1000 * detected.end()
                         : Math.clamp(
                                 requests.lastUnixMs() + 1,
