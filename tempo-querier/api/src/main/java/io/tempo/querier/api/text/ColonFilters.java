@@ -30,7 +30,7 @@ final class ColonFilters {
                             + QUOTED
                             + "|[^\\s)]++)|"
                             + QUOTED
-                            + ")|\\S++");
+                            + ")|(?i:or|and)(?!\\S)|[&|)]++(?!\\S)|(?<word>\\S++)");
 
     /** A host may have the name of an attribute, as in {@code db:5432}. */
     private static final Pattern HOST_AND_PORT =
@@ -45,9 +45,12 @@ final class ColonFilters {
 
     static String rewritten(String text, KnownAttributes known) {
         StringBuilder result = new StringBuilder(text);
+        // A message such as "invalid user_id: abc" is searched as it is.
+        boolean isProse = TERM.matcher(text).results().anyMatch(term -> term.group("word") != null);
         TERM.matcher(text)
                 .results()
                 .filter(ColonFilters::isCandidate)
+                .filter(term -> !isProse || term.start("value") == term.end("key") + 1)
                 .filter(term -> isFilter(term.group("key"), term.group("value"), known))
                 .forEach(term -> result.setCharAt(term.end("key"), '='));
         return result.toString();

@@ -72,6 +72,9 @@ final class TypedTextTest {
                     service:payment status:error -> { resource.service.name = "payment" && status = error }
                     name:"GET /a" OR span.http.route:/b -> { (name = "GET /a" || span.http.route = "/b") }
                     tenant.id:4711 -> { (span.tenant.id = 4711 || span.tenant.id = "4711") }
+                    tenant.id: a OR tenant.id: b error=true -> { (span.tenant.id = "a" || (span.tenant.id = "b" && status = error)) }
+                    invalid tenant.id: abc -> { words("invalid tenant.id: abc") }
+                    tenant.id: not found -> { words("tenant.id: not found") }
                     span:name=x -> { span:name = "x" }
                     name = status:error -> { name = "status:error" }
                     "a status:error" -> { words(`"a status:error"`) }
