@@ -88,8 +88,13 @@ public record TraceIdText(String digits, boolean isCertain) {
             Pattern.compile(
                     "(?i)^\\W?\\d{4}-\\d\\d-\\d\\d|(?<![\\w.])(ts|time|timestamp|lvl|level|msg)[\"']?[=:]");
 
+    /** Besides separators, a list may have bullets, and a heading or labels such as "trace_id". */
     private static final Splitter LIST =
-            Splitter.onPattern("[\\s,;|\"'\\[\\]]|\\b(?i:or)\\b").omitEmptyStrings();
+            Splitter.onPattern(
+                            "[\\s,;|\"'\\[\\]]|(?<!\\S)[-*•](?!\\S)"
+                                    + "|\\b(?i:or|and|trace[ _.]?ids?)\\b[:=]?")
+                    .omitEmptyStrings();
+
     private static final Pattern LISTED = Pattern.compile("\\p{XDigit}{15,32}");
 
     /** Order numbers, and a trace id with a span id. */

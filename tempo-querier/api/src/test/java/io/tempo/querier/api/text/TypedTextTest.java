@@ -252,6 +252,25 @@ final class TypedTextTest {
                 .isEqualTo(Optional.ofNullable(isCertain).map(is -> new TraceIdText(ID, is)));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "trace_id/ID/OTHER, 2",
+        "Trace IDs: ID and OTHER, 2",
+        "- ID/- OTHER, 2",
+        "traceId=ID/traceId=OTHER, 2",
+        "trace_id=ID request_id=OTHER, 0",
+        "trace_id=ID 00f067aa0ba902b7, 0",
+        "ID -OTHER, 0"
+    })
+    void findsAllIdsOfAListWithAHeadingOrBullets(String lines, int count) {
+        String text =
+                lines.replace('/', '\n')
+                        .replaceAll("\\bID\\b", ID)
+                        .replace("OTHER", "9a1c5e7f2b3d4c6e8f0a1b2c3d4e5f60");
+
+        assertThat(TraceIdText.listIn(text)).hasSize(count);
+    }
+
     @Test
     void findsAShortTraceIdBeforeItsSpanId() {
         assertThat(TraceIdText.in("INFO [shop,a3ce929d0e0e4736,00f067aa0ba902b7] paid"))
