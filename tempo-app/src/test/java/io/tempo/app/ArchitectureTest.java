@@ -221,7 +221,7 @@ class ArchitectureTest {
             tempo-core/config, 6086
             tempo-core/index, 14072
             tempo-core/kafka, 5783
-            tempo-core/model, 12693
+            tempo-core/model, 12695
             tempo-core/peers, 1897
             tempo-core/runtime, 5674
             tempo-core/storage, 22580
@@ -230,7 +230,7 @@ class ArchitectureTest {
             tempo-junit, 1107
             tempo-livestore, 7984
             tempo-metricsgen, 7640
-            tempo-querier/api, 8267
+            tempo-querier/api, 8272
             tempo-querier/diagnosis, 16243
             tempo-querier/engine, 20806
             tempo-ui, 18404

@@ -43,6 +43,7 @@ class EstimatesTest {
                   }
                   return Response.json({
                     series: series.filter((one) => !JSON.stringify(one.labels).includes('failed')),
+                    status: 'PARTIAL',
                     message: 'Values are estimated from 1 of 9 scans of blocks: choose a shorter time to see all',
                   });
                 }

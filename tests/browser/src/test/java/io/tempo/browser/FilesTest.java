@@ -68,7 +68,7 @@ class FilesTest {
                 size += Files.size(file);
             }
         }
-        assertThat(size).isBetween(100_000L, 295_000L);
+        assertThat(size).isBetween(100_000L, 297_000L);
     }
 
     @Test

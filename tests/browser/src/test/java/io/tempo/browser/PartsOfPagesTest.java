@@ -158,7 +158,7 @@ class PartsOfPagesTest {
         browser.see(".groups tbody .wrongs", "175 ");
         browser.awaitIdle();
         // The rates and the quantiles by service, and the quantiles of all.
-        assertThat(browser.countRequests("consumer")).isEqualTo(3);
+        assertThat(browser.countRequests("requestOutcome")).isEqualTo(3);
 
         browser.point(".chart:nth-child(2)");
         browser.see(".chart:nth-child(2) .example", "");

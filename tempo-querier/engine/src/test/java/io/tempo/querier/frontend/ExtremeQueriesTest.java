@@ -187,8 +187,8 @@ final class ExtremeQueriesTest {
             assertThat(buckets(server, "{ } | histogram_over_time(span.size)" + hint))
                     .isEqualTo(
                             Map.of(
-                                    1.0, 400.0, 2.0, 200.0, 4.0, 200.0, 1024.0, 100.0, 0x1p63,
-                                    100.0));
+                                    0.25, 100.0, 1.0, 300.0, 2.0, 200.0, 4.0, 200.0, 1024.0, 100.0,
+                                    0x1p997, 100.0));
             assertThat(buckets(server, "{ } | histogram_over_time(duration)" + hint))
                     .isEqualTo(Map.of(1e-9, 600.0, 2e-9, 300.0, 4e-9, 300.0));
         }

@@ -81,11 +81,8 @@ record DetectedIncident(
         int to = steps.getMax();
         // A fault covers its first and last step only in part, too little to stand out there.
         TimeSeries strays = newFailures(fault, series, from - 1);
-        long start =
-                grid.second(
-                        strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1)
-                                ? from - 1
-                                : from);
+        boolean beginsEarlier = strays.stored(from - 1, from) > 0 && !grid.isCoarse(from - 1);
+        long start = grid.second(beginsEarlier ? from - 1 : from);
         long last = grid.second(strays.stored(to, to + 1) > 0 && !grid.isCoarse(to) ? to + 1 : to);
         boolean isOngoing =
                 fault.phases().stream().anyMatch(phase -> goesOn(phase, grid, rangeEnd));

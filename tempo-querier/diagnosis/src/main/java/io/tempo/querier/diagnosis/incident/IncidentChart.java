@@ -55,12 +55,8 @@ final class IncidentChart {
                             grid.stepOf(second), grid.stepOf(Math.min(end, second + step)));
             values.add(value == null ? null : ReportNumbers.rounded(value));
         }
-        return new IncidentReport.Chart(
-                measure.title + (isEstimate ? " (estimated)" : ""),
-                measure.unit,
-                1000 * first,
-                1000 * step,
-                values);
+        String title = measure.title + (isEstimate ? " (estimated)" : "");
+        return new IncidentReport.Chart(title, measure.unit, 1000 * first, 1000 * step, values);
     }
 
     /** Adds the errors of earlier and later phases, which would otherwise look like a recovery. */
