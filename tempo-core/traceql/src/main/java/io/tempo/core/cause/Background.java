@@ -8,6 +8,7 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.names.NameList;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.List;
@@ -53,6 +54,7 @@ public final class Background {
     private final IntUnaryOperator connections;
     private final IntUnaryOperator devices;
     private final IntUnaryOperator deviceLanguages;
+    private ServiceNamer services;
 
     public Background(TraceTable table) {
         this.table = table;
@@ -76,25 +78,35 @@ public final class Background {
 
     /**
      * Returns whether the trace at the given position in the table is a background trace. It must
-     * have a root, and consist only of calls and connections of one process that is not a browser
+     * have a root, and consist only of calls and connections of one service that is not a browser
      * or a phone. There may be several such spans, since one library often wraps another.
      */
     public boolean isTrace(int trace) {
         int first = -1;
-        int[] resources = table.spanResource();
-        boolean hasRoot = false;
+        int root = -1;
         int[] firstSpan = table.traceSpanStart();
         for (int span = firstSpan[trace]; span < firstSpan[trace + 1]; span++) {
             if (isLogged.test(span)) {
                 continue;
             }
             first = first < 0 ? span : first;
-            if (resources[span] != resources[first] || !isCallOrConnection(span)) {
+            if (!isCallOrConnection(span) || !haveSameService(first, span)) {
                 return false;
             }
-            hasRoot |= parentIds[span] == 0;
+            root = parentIds[span] == 0 ? span : root;
         }
-        return hasRoot && !isOnDevice(first);
+        return root >= 0 && !isOnDevice(root);
+    }
+
+    /** Compares names, because one resource has several rows if it came in several exports. */
+    private boolean haveSameService(int span, int other) {
+        if (table.spanResource()[span] == table.spanResource()[other]) {
+            return true;
+        }
+        if (services == null) {
+            services = new ServiceNamer(table);
+        }
+        return services.idOf(span) == services.idOf(other);
     }
 
     /** Returns whether a span comes from a browser or a phone. */

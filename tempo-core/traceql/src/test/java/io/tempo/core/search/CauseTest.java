@@ -539,6 +539,18 @@ class CauseTest {
                 .isEqualTo(Outcome.FAILED);
     }
 
+    @Test
+    void backgroundWorkMayArriveInSeveralExportsOfOneService() throws Exception {
+        Span.Builder call = failed(1, 0, 0, 9, "refused").setKind(SpanKind.SPAN_KIND_CLIENT);
+        Span.Builder connection = failed(2, 1, 1, 8, "refused").setName("tcp.connect");
+        for (String service : List.of("shop", "proxy")) {
+            ResourceSpans.Builder earlier = export(service, connection);
+            earlier.getResourceBuilder().addAttributes(text("host.name", "web-1"));
+            assertThat(detailsOf(DetailsHint.CAUSE, earlier, export("shop", call)).outcome())
+                    .isEqualTo(service.equals("shop") ? Outcome.BACKGROUND : Outcome.FAILED);
+        }
+    }
+
     private static Span.Builder consuming(Span.Builder span, String key, String message) {
         return span.setName("process")
                 .setKind(SpanKind.SPAN_KIND_CONSUMER)
@@ -553,15 +565,24 @@ class CauseTest {
         return detailsOf(DetailsHint.CAUSE, spans);
     }
 
-    /** Searches recent spans and a block, which must agree. The query matches only the root. */
     private static TraceDetails detailsOf(DetailsHint hint, Span.Builder... spans)
             throws Exception {
+        return detailsOf(hint, export("shop", spans));
+    }
+
+    private static ResourceSpans.Builder export(String service, Span.Builder... spans) {
         ResourceSpans.Builder resource = ResourceSpans.newBuilder();
-        resource.getResourceBuilder().addAttributes(text("service.name", "shop"));
+        resource.getResourceBuilder().addAttributes(text("service.name", service));
         List.of(spans).forEach(resource.addScopeSpansBuilder()::addSpans);
-        SpanColumns columns =
-                Traces.columns(
-                        TracesData.newBuilder().addResourceSpans(resource).build().toByteArray());
+        return resource;
+    }
+
+    /** Searches recent spans and a block, which must agree. The query matches only the root. */
+    private static TraceDetails detailsOf(DetailsHint hint, ResourceSpans.Builder... exports)
+            throws Exception {
+        TracesData.Builder data = TracesData.newBuilder();
+        List.of(exports).forEach(data::addResourceSpans);
+        SpanColumns columns = Traces.columns(data.build().toByteArray());
         String query = "{ name = `span-1` }";
         String detailed = TraceQl.withHint(query, hint.text());
         TraceTable stored = TableSource.written(columns, BlockVersion.VPARQUET5).table(0);
