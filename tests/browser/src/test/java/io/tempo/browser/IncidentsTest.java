@@ -126,10 +126,11 @@ class IncidentsTest {
         }
         try (RunningTempo own = new RunningTempo(folder)) {
             own.send(shop.request());
-            browser.open(own.address("/ui/?p=incidents"));
-            browser.click(".all-incidents .incident.ended", "disk is full");
-            browser.click(".recurrence a", "ongoing since");
-            browser.see(".incident-page header", "2 times since");
+            try (Browser.Visit _ = browser.visit(own.address("/ui/?p=incidents"))) {
+                browser.click(".all-incidents .incident.ended", "disk is full");
+                browser.click(".recurrence a", "ongoing since");
+                browser.see(".incident-page header", "2 times since");
+            }
         }
     }
 
