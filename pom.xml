@@ -144,12 +144,14 @@
 
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-load</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><version>${project.version}</version></dependency>

@@ -9,7 +9,8 @@
   <artifactId>benchmarks</artifactId>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-load</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><scope>runtime</scope></dependency>
   </dependencies>

@@ -10,6 +10,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-load</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId></dependency>

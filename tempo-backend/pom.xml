@@ -27,6 +27,7 @@
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -10,7 +10,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
   </dependencies>
 

@@ -12,9 +12,11 @@
 
   <modules>
     <module>model</module>
+    <module>load</module>
     <module>storage</module>
     <module>traceql</module>
     <module>index</module>
+    <module>facts</module>
     <module>config</module>
     <module>runtime</module>
     <module>kafka</module>

@@ -10,7 +10,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
@@ -23,6 +23,7 @@
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-load</artifactId><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -29,6 +29,7 @@
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-load</artifactId><scope>test</scope></dependency>
         <!-- What other programs write and read. -->
         <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-column</artifactId><scope>test</scope></dependency>
         <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-encoding</artifactId><scope>test</scope></dependency>

@@ -11,6 +11,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId></dependency>
   </dependencies>
 
   <profiles>

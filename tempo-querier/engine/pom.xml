@@ -28,6 +28,7 @@
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-facts</artifactId><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -16,6 +16,7 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.parquet.ColumnCache;
@@ -109,7 +110,7 @@ record OriginalBlocks(DaysOfTraces period, List<Block> blocks, Block unique) {
         BlockMeta meta = pad(block.folder(folder), written, Math.max(paddedBytes, written.size()));
         try (BlockStore store =
                 new BlockStore(new LocalObjectStore(folder), 0, 0, new ColumnCache(0))) {
-            new IndexStore(store, 0).writeBlockIndex(meta, INDEX_MEMORY_BYTES, () -> false);
+            new IndexStore(store, 0, List.of(new FactsPart())).writeBlockIndex(meta, INDEX_MEMORY_BYTES, () -> false);
         }
         return block;
     }

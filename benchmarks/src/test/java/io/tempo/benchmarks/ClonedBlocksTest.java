@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -47,7 +49,7 @@ class ClonedBlocksTest {
             for (UUID id : store.list(tenant).live()) {
                 BlockMeta meta = store.meta(tenant, id);
                 assertThat(meta.size()).isEqualTo(PADDED_BYTES);
-                assertThat(new IndexStore(store, 1 << 20).verifiedEarlyIndex(meta)).isPresent();
+                assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).verifiedEarlyIndex(meta)).isPresent();
                 for (int group = 0; group < meta.totalRecords(); group++) {
                     spans += store.open(meta).table(group).spanCount();
                 }

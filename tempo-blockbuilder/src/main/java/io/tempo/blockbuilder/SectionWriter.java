@@ -6,6 +6,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.memory.WorkBudget;
@@ -118,7 +119,7 @@ final class SectionWriter {
                 duplicateSpans += add(block, spans.columns(range));
             }
             meta = block.finish();
-            new IndexStore(store, 0).indexNewBlock(meta, INDEX_BYTES);
+            new IndexStore(store, 0, List.of(new FactsPart())).indexNewBlock(meta, INDEX_BYTES);
             // Whoever was slow may find that others were here, and that even compaction was.
             if (store.has(tenant, id, BlockStore.COMPACTED_META) || overtaken.hasFired()) {
                 // The files must be taken back if the block was deleted, as by a redaction.

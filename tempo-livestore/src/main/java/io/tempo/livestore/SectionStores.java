@@ -1,6 +1,7 @@
 package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DirectoryLock;
@@ -93,7 +94,7 @@ public final class SectionStores implements AutoCloseable {
                         context.policy(),
                         objects,
                         new ColumnCache(COLUMN_CACHE_BYTES),
-                        IndexStore::forJobs);
+                        store -> IndexStore.forJobs(store, List.of(new FactsPart())));
     }
 
     /** A store with nothing in it, for a partition. */

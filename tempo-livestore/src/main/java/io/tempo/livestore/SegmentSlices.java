@@ -6,7 +6,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.facts.TableFacts;
 import io.tempo.core.recent.SegmentSlice;
 
 import java.util.ArrayList;

@@ -13,6 +13,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
@@ -394,7 +395,7 @@ class LiveStoreTest {
         kit.pass(Duration.ofMinutes(1));
 
         BlockMeta block = kit.list.blocks(TENANT).live().getFirst();
-        assertThat(new IndexStore(kit.backend, 0).verifiedEarlyIndex(block)).as("%s", block).isPresent();
+        assertThat(new IndexStore(kit.backend, 0, List.of(new FactsPart())).verifiedEarlyIndex(block)).as("%s", block).isPresent();
     }
 
     @Test

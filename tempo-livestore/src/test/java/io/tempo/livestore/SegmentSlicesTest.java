@@ -6,7 +6,7 @@ import com.google.common.collect.Lists;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.facts.TableFacts;
 import io.tempo.core.recent.SegmentSlice;
 import io.tempo.core.testing.TestSpans;
 

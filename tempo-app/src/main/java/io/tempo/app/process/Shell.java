@@ -23,6 +23,7 @@ import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.metrics.GoRuntimeMetrics;
@@ -167,7 +168,7 @@ final class Shell implements AutoCloseable {
     /** The index files of the process's store; its parts share them and their cache. */
     IndexStore indexes(BlockStore store) {
         if (indexes == null) {
-            indexes = new IndexStore(store, memory.bytes(MemoryShare.INDEX_CACHE));
+            indexes = new IndexStore(store, memory.bytes(MemoryShare.INDEX_CACHE), List.of(new FactsPart()));
             memory.addCache(MemoryShare.INDEX_CACHE, indexes::resizeCache);
             store.onRetain(indexes::retainCached);
             indexes.bindMetrics(metrics);

@@ -12,6 +12,7 @@ import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -75,11 +76,11 @@ class IndexingTest {
 
     /** The catalog as another process reads it. */
     private IndexCatalog published() {
-        return new IndexStore(server.store, 1 << 20).catalog(TENANT);
+        return new IndexStore(server.store, 1 << 20, List.of(new FactsPart())).catalog(TENANT);
     }
 
     private IndexCatalog stored() throws IOException {
-        return new IndexStore(server.store, 1 << 20).survey(TENANT);
+        return new IndexStore(server.store, 1 << 20, List.of(new FactsPart())).survey(TENANT);
     }
 
     private static UUID[] ids(List<BlockMeta> blocks) {

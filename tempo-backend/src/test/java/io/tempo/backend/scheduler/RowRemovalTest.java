@@ -11,11 +11,11 @@ import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.facts.FactsPart;
+import io.tempo.core.facts.StoredFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.index.facts.FactsPart;
-import io.tempo.core.index.facts.StoredFacts;
-import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.ObjectInfo;
@@ -94,7 +94,7 @@ final class RowRemovalTest {
 
     /** The traces in the indexes of all blocks, also of those that are not live. */
     private List<Long> rows() throws IOException {
-        IndexStore indexes = new IndexStore(server.store, 1 << 20);
+        IndexStore indexes = new IndexStore(server.store, 1 << 20, List.of(new FactsPart()));
         List<Long> traces = new ArrayList<>();
         for (ObjectInfo object : world.objects.list(TENANT.value() + "/")) {
             if (object.key().endsWith(IndexStore.BLOCK_INDEX)) {

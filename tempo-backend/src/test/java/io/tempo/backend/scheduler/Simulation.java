@@ -28,6 +28,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
@@ -134,7 +135,7 @@ final class Simulation {
         final MemoryAccount memory = new MemoryAccount(1L << 30);
         final BlockRewriter rewriter =
                 new BlockRewriter(store, config.storage().trace().block(), t -> List.of(), metrics);
-        final IndexStore indexes = new IndexStore(store, 4 << 20);
+        final IndexStore indexes = new IndexStore(store, 4 << 20, List.of(new FactsPart()));
         final BlockIndexer indexer = new BlockIndexer(indexes, metrics);
         final BackendScheduler scheduler;
 

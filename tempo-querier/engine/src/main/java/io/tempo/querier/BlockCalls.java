@@ -2,8 +2,8 @@ package io.tempo.querier;
 
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.index.rollup.RollupCalls;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.model.SpanOutcome;

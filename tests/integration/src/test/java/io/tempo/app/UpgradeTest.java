@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -420,7 +420,7 @@ final class UpgradeTest {
             copy.put(key, bytes);
             // Only the store applies the rules that decide whether a file is made again.
             IndexFile file =
-                    new IndexStore(new BlockStore(copy, 0, 0, new ColumnCache(0)), 0)
+                    new IndexStore(new BlockStore(copy, 0, 0, new ColumnCache(0)), 0, List.of(new FactsPart()))
                             .open(
                                     new IndexEntry(
                                             key,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -43,7 +44,7 @@ class GroupPlanningTest {
 
     private final BlockStore store =
             new BlockStore(new MemoryObjectStore(), 1 << 20, 1 << 20, new ColumnCache(0));
-    private final TenantFiles files = new TenantFiles(TENANT, new IndexStore(store, 0));
+    private final TenantFiles files = new TenantFiles(TENANT, new IndexStore(store, 0, List.of(new FactsPart())));
     private final IndexPlanner planner = new IndexPlanner(TENANT, new NoMerges(), HOUR);
     private final List<BlockMeta> live = new ArrayList<>();
     private final List<CompactedBlock> expired = new ArrayList<>();

@@ -7,6 +7,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -121,7 +122,7 @@ public final class SchedulerKit {
                 settings,
                 tenant -> policies.getOrDefault(tenant, policy),
                 faulty,
-                new IndexStore(faulty, 0),
+                new IndexStore(faulty, 0, List.of(new FactsPart())),
                 list,
                 new BlockSizes(objects),
                 new Clocks(clock, () -> nanos),

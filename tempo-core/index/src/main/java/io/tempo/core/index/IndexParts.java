@@ -5,7 +5,6 @@ import com.google.common.io.Closer;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.copies.TraceCopiesPart;
-import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
@@ -30,18 +29,6 @@ import java.util.stream.Stream;
 
 /** Writes index files with all their parts. */
 final class IndexParts {
-    static final List<IndexPart> ALL =
-            List.of(
-                    new TimesPart(),
-                    new RollupPart(),
-                    new ValuesPart(),
-                    new FlatTablePart(),
-                    new FactsPart());
-
-    /** The parts that scans read. Only index jobs read rollups. */
-    static final List<IndexPart> FOR_JOBS =
-            ALL.stream().filter(part -> !(part instanceof RollupPart)).toList();
-
     /** A quarter, less a margin for the heads and for a day file's longer row group numbers. */
     private static final double SHARE_OF_BLOCK = 0.24;
 
@@ -64,9 +51,22 @@ final class IndexParts {
         return file.pageCount(HIDES_RECORDS) == 0 && new IndexSearch(file).mayHaveLogRecords();
     }
 
+    /** Returns the parts that this module defines, followed by those of other modules. */
+    static List<IndexPart> with(List<IndexPart> extraParts) {
+        return Stream.concat(
+                        Stream.of(new TimesPart(), new RollupPart(), new ValuesPart(), new FlatTablePart()),
+                        extraParts.stream())
+                .toList();
+    }
+
+    /** Returns the parts that scans read. Only index jobs read rollups. */
+    static List<IndexPart> forScans(List<IndexPart> parts) {
+        return parts.stream().filter(part -> !(part instanceof RollupPart)).toList();
+    }
+
     /** Whether the index of a block has the current versions of its parts. */
-    static boolean areCurrentIn(IndexFile index) throws IOException {
-        return FactsPart.isIn(index) && !index.isOutdated();
+    static boolean areCurrentIn(IndexFile index, List<IndexPart> parts) throws IOException {
+        return parts.stream().noneMatch(part -> part.requiresRebuildOf(index)) && !index.isOutdated();
     }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
@@ -125,7 +125,7 @@ final class IndexParts {
      * pays for the layer that the blocks' own rollups have beyond their share.
      */
     private static void writeGroup(
-            List<IndexFile> blocks, double share, IndexWriter out, long memoryBytes)
+            List<IndexFile> blocks, List<IndexPart> parts, double share, IndexWriter out, long memoryBytes)
             throws IOException {
         long maxBytes = 0;
         for (IndexFile block : blocks) {
@@ -134,7 +134,7 @@ final class IndexParts {
             maxBytes += (long) (share * stored) - extra;
         }
         for (IndexPart part :
-                ALL.stream().sorted(Comparator.comparing(RollupPart.class::isInstance)).toList()) {
+                parts.stream().sorted(Comparator.comparing(RollupPart.class::isInstance)).toList()) {
             part.mergeGroup(blocks, out, memoryBytes, maxBytes - out.sizeWithHeadPages());
             if (part instanceof ValuesPart) {
                 // A value index cannot be cut, and without sums a query would read every block.
@@ -152,7 +152,8 @@ final class IndexParts {
      */
     static long writeDay(
             List<IndexFile> blocks,
-            OptionalDouble groupShare,
+            List<IndexPart> parts,
+ OptionalDouble groupShare,
             OutputStream out,
             long memoryBytes,
             BooleanSupplier cancelled)
@@ -161,9 +162,9 @@ final class IndexParts {
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
         NamingRules.mark(writer);
         if (groupShare.isPresent()) {
-            writeGroup(blocks, groupShare.getAsDouble(), writer, memoryBytes);
+            writeGroup(blocks, parts,  groupShare.getAsDouble(), writer, memoryBytes);
         } else {
-            for (IndexPart part : ALL) {
+            for (IndexPart part : parts) {
                 part.merge(blocks, writer, memoryBytes);
             }
         }

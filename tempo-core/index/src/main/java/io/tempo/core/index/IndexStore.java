@@ -120,12 +120,13 @@ public final class IndexStore {
      * The indexes of some blocks.
      *
      * @param cacheBytes for catalogs, heads and decoded pages
+     * @param extraParts the parts that other modules add to each file that this store writes
      */
-    public IndexStore(BlockStore blocks, long cacheBytes) {
-        this(blocks, cacheBytes, IndexParts.ALL);
+    public IndexStore(BlockStore blocks, long cacheBytes, List<IndexPart> extraParts) {
+        this(blocks, IndexParts.with(extraParts), cacheBytes);
     }
 
-    private IndexStore(BlockStore blocks, long cacheBytes, List<IndexPart> parts) {
+    private IndexStore(BlockStore blocks, List<IndexPart> parts, long cacheBytes) {
         this.blocks = blocks;
         this.parts = parts;
         this.objects = blocks.objects();
@@ -138,12 +139,12 @@ public final class IndexStore {
      * is quick to read again, and may be deleted at any time.
      */
     public static IndexStore of(BlockPart local) {
-        return new IndexStore(local.store(), 256 << 10);
+        return new IndexStore(local.store(), 256 << 10, List.of());
     }
 
     /** Writes the indexes of blocks that get no index jobs, so without rollups. */
-    public static IndexStore forJobs(BlockStore blocks) {
-        return new IndexStore(blocks, 0, IndexParts.FOR_JOBS);
+    public static IndexStore forJobs(BlockStore blocks, List<IndexPart> extraParts) {
+        return new IndexStore(blocks, IndexParts.forScans(IndexParts.with(extraParts)), 0);
     }
 
     /** The blocks that are indexed. */
@@ -289,7 +290,7 @@ public final class IndexStore {
         String key = folder(tenant.value()) + day + '-' + UUID.randomUUID() + DAY_SUFFIX;
         while (true) {
             try (ObjectOutput out = objects.create(key)) {
-                long size = IndexParts.writeDay(files, groupShare, out, memoryBytes / 2, cancelled);
+                long size = IndexParts.writeDay(files, parts,  groupShare, out, memoryBytes / 2, cancelled);
                 commit(out, cancelled);
                 return new IndexEntry(
                         key,
@@ -450,7 +451,7 @@ public final class IndexStore {
                     index.key(),
                     index.size(),
                     index.blocks(),
-                    !IndexParts.areCurrentIn(open(index)));
+                    !IndexParts.areCurrentIn(open(index), parts));
         } catch (IndexVersionException e) {
             return new IndexEntry(index.key(), index.size(), index.blocks(), e.isEarlier());
         } catch (IOException e) {
@@ -578,7 +579,7 @@ public final class IndexStore {
         }
         try {
             IndexFile file = open(entry.get());
-            return file.memberOf(meta) == 0 && IndexParts.areCurrentIn(file)
+            return file.memberOf(meta) == 0 && IndexParts.areCurrentIn(file, parts)
                     ? entry
                     : Optional.empty();
         } catch (DamagedIndexException | IndexVersionException e) {

@@ -5,7 +5,7 @@ import static io.tempo.querier.diagnosis.BusyHoursKit.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeries;
 import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;

@@ -1,7 +1,7 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.index.facts.RouteCounter;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.RouteCounter;
+import io.tempo.core.facts.SeriesList;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;

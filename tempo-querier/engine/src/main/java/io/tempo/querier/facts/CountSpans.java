@@ -1,10 +1,10 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.BoundarySpan;
-import io.tempo.core.index.facts.SpanCounter;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.BoundarySpan;
+import io.tempo.core.facts.SpanCounter;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.facts.join.SharedIdCalls;
 import io.tempo.querier.facts.scan.FactSource;

@@ -2,7 +2,7 @@ package io.tempo.querier.facts;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;

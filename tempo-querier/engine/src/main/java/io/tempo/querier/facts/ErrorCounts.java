@@ -11,7 +11,7 @@ import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Expansion;
-import io.tempo.core.index.facts.ErrorFact;
+import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCause;

@@ -2,11 +2,11 @@ package io.tempo.querier.facts;
 
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.PackedColumns;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesList;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.PackedColumns;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 
 /**
  * The result of one job of a {@link FactQuery}. Each kind of query fills some of the fields and

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.PackedColumns;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.PackedColumns;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.jobs.RowsMessages;

@@ -1,6 +1,6 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 
 import java.util.ArrayList;
 import java.util.List;

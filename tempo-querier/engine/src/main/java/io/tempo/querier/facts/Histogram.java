@@ -1,6 +1,6 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.index.facts.Durations;
+import io.tempo.core.facts.Durations;
 
 import java.util.Arrays;
 

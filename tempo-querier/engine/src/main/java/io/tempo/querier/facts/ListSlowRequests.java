@@ -1,12 +1,12 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.index.facts.RouteCounter;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.RouteWalk;
-import io.tempo.core.index.facts.RowGroupFacts;
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.RouteCounter;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.RouteWalk;
+import io.tempo.core.facts.RowGroupFacts;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;

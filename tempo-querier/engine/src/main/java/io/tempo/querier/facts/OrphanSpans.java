@@ -1,7 +1,7 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;

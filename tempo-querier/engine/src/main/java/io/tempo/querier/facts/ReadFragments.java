@@ -1,8 +1,8 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.index.facts.BoundarySpan;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.BoundarySpan;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;

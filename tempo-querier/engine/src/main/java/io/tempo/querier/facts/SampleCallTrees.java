@@ -2,8 +2,8 @@ package io.tempo.querier.facts;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;

@@ -2,7 +2,7 @@ package io.tempo.querier.facts;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;

@@ -4,8 +4,8 @@ import com.google.common.collect.Maps;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.SpanDimensions;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.querier.facts.scan.CountedTrace;
 

@@ -5,9 +5,9 @@ import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.facts.scan.CountedTrace;
 

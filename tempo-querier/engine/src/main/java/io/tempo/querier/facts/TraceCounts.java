@@ -4,7 +4,7 @@ import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Expansion;
-import io.tempo.core.index.facts.SpanDimensions;
+import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.join.JoinedTrace;

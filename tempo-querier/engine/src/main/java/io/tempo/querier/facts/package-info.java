@@ -1,5 +1,5 @@
 /**
- * The queries that the diagnosis runs on {@linkplain io.tempo.core.index.facts facts}, and the
+ * The queries that the diagnosis runs on {@linkplain io.tempo.core.facts facts}, and the
  * classes that add up their results. Facts are a few numbers for each trace, error and span, which
  * a block's index stores. A job runs one {@link io.tempo.querier.facts.FactQuery} on the row groups
  * of one source: a block, segment or partition.

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeries;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.FactQuery;

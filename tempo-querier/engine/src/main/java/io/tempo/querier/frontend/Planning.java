@@ -2,9 +2,9 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.ErrorsByBlock;
-import io.tempo.core.index.facts.SummedFacts;
-import io.tempo.core.index.facts.TraceTimes;
+import io.tempo.core.facts.ErrorsByBlock;
+import io.tempo.core.facts.SummedFacts;
+import io.tempo.core.facts.TraceTimes;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.SumStoredCounts;

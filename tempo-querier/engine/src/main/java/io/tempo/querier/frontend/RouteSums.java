@@ -2,8 +2,8 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesList;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.job.Answer;

@@ -3,7 +3,7 @@ package io.tempo.querier.job;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.facts.SummedFacts;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;

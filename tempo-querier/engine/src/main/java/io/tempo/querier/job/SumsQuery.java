@@ -1,10 +1,10 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.ErrorsByBlock;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SummedFacts;
-import io.tempo.core.index.facts.TimesByBlock;
+import io.tempo.core.facts.ErrorsByBlock;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SummedFacts;
+import io.tempo.core.facts.TimesByBlock;
 import io.tempo.core.index.file.Cacheable;
 
 import java.util.List;

@@ -2,7 +2,7 @@ package io.tempo.querier.plan;
 
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.Expansion;
-import io.tempo.core.index.facts.TraceTimes;
+import io.tempo.core.facts.TraceTimes;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.SourceSlice;
 

@@ -3,8 +3,8 @@ package io.tempo.querier.plan;
 import com.google.common.hash.Hashing;
 
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.index.facts.ErrorBursts;
-import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.core.facts.ErrorBursts;
+import io.tempo.core.facts.ErrorsByBlock;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.SourceSlice;

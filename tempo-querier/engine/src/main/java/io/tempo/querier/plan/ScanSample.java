@@ -7,8 +7,8 @@ import com.google.common.collect.Sets;
 import com.google.common.math.LongMath;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.facts.ErrorBursts;
-import io.tempo.core.index.facts.TraceTimes;
+import io.tempo.core.facts.ErrorBursts;
+import io.tempo.core.facts.TraceTimes;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.BlockSize;

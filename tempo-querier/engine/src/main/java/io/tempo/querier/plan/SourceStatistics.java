@@ -2,7 +2,7 @@ package io.tempo.querier.plan;
 
 import com.google.common.collect.Range;
 
-import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.core.facts.ErrorsByBlock;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;

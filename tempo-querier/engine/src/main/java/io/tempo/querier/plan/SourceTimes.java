@@ -3,7 +3,7 @@ package io.tempo.querier.plan;
 import com.google.common.collect.Range;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.facts.TraceTimes;
+import io.tempo.core.facts.TraceTimes;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.HashMap;

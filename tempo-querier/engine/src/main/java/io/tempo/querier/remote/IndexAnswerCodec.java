@@ -2,7 +2,7 @@ package io.tempo.querier.remote;
 
 import com.google.protobuf.ByteString;
 
-import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.facts.SummedFacts;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.SelectionAnswer;

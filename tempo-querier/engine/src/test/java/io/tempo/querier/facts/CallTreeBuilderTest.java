@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.tempo.core.columns.SpanTable;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TableFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.tempopb.TraceCall;

@@ -13,6 +13,7 @@ import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.memory.MemoryAccount;
@@ -111,7 +112,7 @@ public final class FrontendKit {
     public final MemoryObjectStore objects = new MemoryObjectStore();
     public final BlockStore store =
             new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
-    public final IndexStore indexes = new IndexStore(store, 1 << 24);
+    public final IndexStore indexes = new IndexStore(store, 1 << 24, List.of(new FactsPart()));
     public final BlockList blocks = new BlockList(Clock.systemUTC());
     /** Keeps nothing unless a test resizes it. */
     public final ResultCache results = ResultCache.of(blocks, 0);

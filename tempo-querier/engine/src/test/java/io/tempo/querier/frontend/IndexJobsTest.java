@@ -8,6 +8,7 @@ import static io.tempo.querier.frontend.GroupedQueriesTest.lookups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.search.AnswerTooLargeException;
@@ -65,7 +66,7 @@ final class IndexJobsTest {
                                 own,
                                 null,
                                 TestQueriers.scheduler(),
-                                new IndexStore(own, 32 << 20),
+                                new IndexStore(own, 32 << 20, List.of(new FactsPart())),
                                 true));
         server.queue.connect(
                 20,

@@ -16,6 +16,7 @@ import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.QueryMemory;
@@ -60,7 +61,7 @@ public final class IndexKit {
     public final List<BlockMeta> live = new ArrayList<>();
 
     final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
-    public final IndexStore indexes = new IndexStore(store, 1 << 24);
+    public final IndexStore indexes = new IndexStore(store, 1 << 24, List.of(new FactsPart()));
     private long ids;
 
     /** What the servers have that are made from now on. */
@@ -94,14 +95,14 @@ public final class IndexKit {
             frontend =
                     new QueryFrontend(
                             new QueryFrontend.Stores(
-                                    recent, list, new IndexStore(own, 32 << 20), Duration.ZERO),
+                                    recent, list, new IndexStore(own, 32 << 20, List.of(new FactsPart())), Duration.ZERO),
                             results,
                             queue,
                             CONFIG,
                             memory,
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20), false);
+            querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20, List.of(new FactsPart())), false);
             workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
         }
 

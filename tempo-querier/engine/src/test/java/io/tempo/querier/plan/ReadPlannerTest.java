@@ -14,7 +14,7 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.core.facts.ErrorsByBlock;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;

@@ -18,6 +18,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
@@ -151,7 +152,7 @@ class IndexingTest {
         Eventually.passes(
                 "the block has an index",
                 () ->
-                        assertThat(new IndexStore(store, 1 << 20).catalog(TENANT).entries())
+                        assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).catalog(TENANT).entries())
                                 .isNotEmpty());
         try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
             AtomicInteger shift = new AtomicInteger();
@@ -236,7 +237,7 @@ class IndexingTest {
 
     private long cachedBytesOfCatalog() {
         SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-        IndexStore indexes = new IndexStore(store, 1 << 20);
+        IndexStore indexes = new IndexStore(store, 1 << 20, List.of(new FactsPart()));
         indexes.bindMetrics(metrics);
         assertThat(indexes.catalog(TENANT).entries()).hasSize(4);
         return (long) metrics.get("tempodb_cache_bytes").gauge().value();
@@ -362,14 +363,14 @@ class IndexingTest {
     }
 
     private List<IndexEntry> dayFiles() throws IOException {
-        return new IndexStore(store, 1 << 20).survey(TENANT).dayFiles();
+        return new IndexStore(store, 1 << 20, List.of(new FactsPart())).survey(TENANT).dayFiles();
     }
 
     private void awaitDayFile() {
         Eventually.passes(
                 "the catalog names three indexes and a day file",
                 () ->
-                        assertThat(new IndexStore(store, 1 << 20).catalog(TENANT).entries())
+                        assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).catalog(TENANT).entries())
                                 .hasSize(4));
     }
 

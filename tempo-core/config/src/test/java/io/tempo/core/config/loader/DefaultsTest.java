@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.config.schema.Schema;

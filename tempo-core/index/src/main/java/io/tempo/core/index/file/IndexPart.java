@@ -28,6 +28,11 @@ public interface IndexPart {
      */
     Builder builder(BlockReader block, long memoryBytes);
 
+    /** Returns whether the index of a block must be rebuilt because it lacks this part. */
+    default boolean requiresRebuildOf(IndexFile index) {
+        return false;
+    }
+
     /**
      * Writes the part of a day file.
      *

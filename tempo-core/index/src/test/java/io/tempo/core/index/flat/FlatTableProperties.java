@@ -245,7 +245,7 @@ final class FlatTableProperties {
             writer.add(new SortedTraces(columns, TraceLayout.of(columns)));
             block = store.open(writer.finish());
         }
-        IndexStore indexes = new IndexStore(store, 16 << 20);
+        IndexStore indexes = new IndexStore(store, 16 << 20, List.of());
         index = indexes.open(indexes.writeBlockIndex(block.meta(), 64 << 20, () -> false));
     }
 

@@ -54,7 +54,7 @@ final class RolledUpBlocks {
 
     private final BlockStore store =
             new BlockStore(new MemoryObjectStore(), 8 << 20, 1 << 20, new ColumnCache(16 << 20));
-    private final IndexStore indexes = new IndexStore(store, 16 << 20);
+    private final IndexStore indexes = new IndexStore(store, 16 << 20, List.of());
     private final List<BlockMeta> blocks = new ArrayList<>();
 
     /** Writes a block and its index; gives that. */

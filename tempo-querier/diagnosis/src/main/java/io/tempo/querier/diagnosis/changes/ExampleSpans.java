@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.changes;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FindSpanIds;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.Deployment;
+import io.tempo.core.facts.Deployment;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;

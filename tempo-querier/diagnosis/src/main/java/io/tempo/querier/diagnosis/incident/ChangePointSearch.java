@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import static io.tempo.querier.diagnosis.statistics.Occurrences.divergence;
 
-import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeries;
 import io.tempo.querier.diagnosis.incident.series.Baseline;
 import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 

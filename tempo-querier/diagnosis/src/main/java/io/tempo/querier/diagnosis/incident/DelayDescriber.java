@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.Statements;
 import io.tempo.querier.diagnosis.changes.BadCalls;

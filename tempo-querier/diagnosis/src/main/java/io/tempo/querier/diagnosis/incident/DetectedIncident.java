@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.Deployment;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.Deployment;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;

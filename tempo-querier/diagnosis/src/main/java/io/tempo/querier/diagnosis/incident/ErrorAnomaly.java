@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.Share;
 

@@ -7,7 +7,7 @@ import com.google.common.collect.Multiset;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.CountedError;

@@ -4,7 +4,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multimaps;
 import com.google.common.collect.Multiset;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.diagnosis.statistics.Occurrences;

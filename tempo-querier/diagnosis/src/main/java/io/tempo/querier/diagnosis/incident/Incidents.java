@@ -4,8 +4,8 @@ import com.google.common.collect.Multimaps;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesList;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;

@@ -5,7 +5,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.Quantiles;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 

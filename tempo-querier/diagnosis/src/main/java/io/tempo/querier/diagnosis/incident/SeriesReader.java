@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesList;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;

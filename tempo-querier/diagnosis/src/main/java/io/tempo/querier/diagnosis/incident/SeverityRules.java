@@ -3,8 +3,8 @@ package io.tempo.querier.diagnosis.incident;
 import com.google.common.collect.EnumMultiset;
 import com.google.common.collect.Multiset;
 
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;

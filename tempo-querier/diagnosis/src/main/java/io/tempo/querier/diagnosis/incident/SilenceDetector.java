@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.incident;
 import com.google.common.collect.Maps;
 import com.google.common.math.Quantiles;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.requests;
 
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.FindSpansWithoutFacts;
 

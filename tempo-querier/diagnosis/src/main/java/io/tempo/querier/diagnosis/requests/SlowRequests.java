@@ -4,10 +4,10 @@ import com.google.common.collect.Iterables;
 import com.google.common.math.LongMath;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.PackedColumns;
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.PackedColumns;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.querier.diagnosis.DiagnosisFilter;

@@ -6,8 +6,8 @@ import com.google.common.collect.TreeMultiset;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;

@@ -5,7 +5,7 @@ import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.SeriesList;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.traces;
 
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;

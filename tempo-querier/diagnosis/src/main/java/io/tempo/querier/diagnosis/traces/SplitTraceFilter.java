@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CountTraces;

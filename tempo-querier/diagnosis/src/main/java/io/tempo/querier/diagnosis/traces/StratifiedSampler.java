@@ -5,8 +5,8 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.PackedColumns;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.PackedColumns;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;

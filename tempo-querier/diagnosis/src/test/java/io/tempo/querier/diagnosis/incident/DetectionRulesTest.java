@@ -13,8 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey.Kind;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.core.index.facts.Deployment;
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.facts.Deployment;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey.Kind;
 import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 

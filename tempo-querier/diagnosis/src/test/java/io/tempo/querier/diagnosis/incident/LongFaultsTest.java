@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.core.index.facts.Deployment;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.Deployment;
+import io.tempo.core.facts.SeriesKey;
 
 import org.junit.jupiter.api.Test;
 

@@ -7,7 +7,7 @@ import static io.tempo.querier.diagnosis.incident.GeneratedSeries.ZERO;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
 import io.tempo.querier.diagnosis.incident.RandomRoute.Durations;

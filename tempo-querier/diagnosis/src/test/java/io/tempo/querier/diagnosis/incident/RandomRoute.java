@@ -2,10 +2,10 @@ package io.tempo.querier.diagnosis.incident;
 
 import static io.tempo.querier.diagnosis.incident.GeneratedSeries.ZERO;
 
-import io.tempo.core.index.facts.Deployment;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.facts.Deployment;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey.Kind;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 

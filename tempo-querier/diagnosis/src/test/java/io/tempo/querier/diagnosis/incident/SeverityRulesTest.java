@@ -11,8 +11,8 @@ import static io.tempo.querier.diagnosis.incident.GeneratedSeries.key;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey.Kind;
 
 import org.junit.jupiter.api.Test;
 

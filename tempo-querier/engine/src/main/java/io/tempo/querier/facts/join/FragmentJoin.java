@@ -1,8 +1,8 @@
 package io.tempo.querier.facts.join;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.scan.FactSource;

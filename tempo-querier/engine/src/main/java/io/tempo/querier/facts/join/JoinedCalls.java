@@ -6,7 +6,7 @@ import io.tempo.core.calls.CallFinder;
 import io.tempo.core.calls.CallSpans;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.ProxyRole;
-import io.tempo.core.index.facts.SpanDimensions;
+import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.join.OrphanParents.Orphan;

@@ -1,10 +1,10 @@
 package io.tempo.querier.facts.join;
 
 import io.tempo.core.cause.ErrorAnalysis;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.ErrorType;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.SpanFacts;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.ErrorType;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;

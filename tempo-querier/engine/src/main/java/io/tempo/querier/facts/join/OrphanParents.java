@@ -3,7 +3,7 @@ package io.tempo.querier.facts.join;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.index.facts.BoundarySpan;
+import io.tempo.core.facts.BoundarySpan;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayList;

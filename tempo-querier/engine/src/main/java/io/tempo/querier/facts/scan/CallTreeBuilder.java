@@ -4,11 +4,11 @@ import com.google.common.collect.Iterables;
 
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.TraceDetails;
-import io.tempo.core.index.facts.Durations;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.SpanDimensions;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.SpanDimensions;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;

@@ -4,10 +4,10 @@ import com.google.common.hash.Hashing;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.RowGroupFacts;
-import io.tempo.core.index.facts.SeriesList;
-import io.tempo.core.index.facts.SpanFacts;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.RowGroupFacts;
+import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.SpanFacts;
+import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.SegmentSlice;
 import io.tempo.querier.facts.FactQuery;

@@ -1,7 +1,7 @@
 package io.tempo.querier.facts.scan;
 
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.TraceFacts;
 
 import java.io.IOException;
 import java.util.BitSet;

@@ -1,8 +1,8 @@
 package io.tempo.querier.facts.scan;
 
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.facts.ErrorFact;
+import io.tempo.core.facts.TraceFacts;
 
 import java.util.List;
 

@@ -4,7 +4,7 @@ import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.Graphs;
 import com.google.common.graph.MutableGraph;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 
 import java.util.Collections;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package io.tempo.querier.diagnosis.incident.series;
 
 import com.google.common.collect.ImmutableMap;
 
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesKey;
 
 import java.util.ArrayList;
 import java.util.List;

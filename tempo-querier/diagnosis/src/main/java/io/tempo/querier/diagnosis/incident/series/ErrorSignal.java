@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.incident.series;
 import com.google.common.collect.Maps;
 
 import io.tempo.core.config.Limits;
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.List;

@@ -5,10 +5,10 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.index.facts.Deployment;
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.facts.Deployment;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesList;
 
 import java.util.ArrayList;
 import java.util.Collection;

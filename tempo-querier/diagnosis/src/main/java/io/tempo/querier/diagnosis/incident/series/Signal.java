@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey;
 import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;

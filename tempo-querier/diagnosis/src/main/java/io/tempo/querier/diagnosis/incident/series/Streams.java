@@ -1,8 +1,8 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.index.facts.SeriesKey.Kind;
-import io.tempo.core.index.facts.SeriesKey.Lifetime;
+import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.SeriesKey.Kind;
+import io.tempo.core.facts.SeriesKey.Lifetime;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet.Term;
 
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.SummedFacts;
 
 /**
  * Divides the time that is read into steps, numbered from 0. The first steps may be longer than the

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeries;
 
 import java.util.Arrays;
 
