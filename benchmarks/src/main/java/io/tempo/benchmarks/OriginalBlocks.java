@@ -110,7 +110,8 @@ record OriginalBlocks(DaysOfTraces period, List<Block> blocks, Block unique) {
         BlockMeta meta = pad(block.folder(folder), written, Math.max(paddedBytes, written.size()));
         try (BlockStore store =
                 new BlockStore(new LocalObjectStore(folder), 0, 0, new ColumnCache(0))) {
-            new IndexStore(store, 0, List.of(new FactsPart())).writeBlockIndex(meta, INDEX_MEMORY_BYTES, () -> false);
+            new IndexStore(store, 0, List.of(new FactsPart()))
+                    .writeBlockIndex(meta, INDEX_MEMORY_BYTES, () -> false);
         }
         return block;
     }

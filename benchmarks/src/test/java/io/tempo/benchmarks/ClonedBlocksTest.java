@@ -49,7 +49,10 @@ class ClonedBlocksTest {
             for (UUID id : store.list(tenant).live()) {
                 BlockMeta meta = store.meta(tenant, id);
                 assertThat(meta.size()).isEqualTo(PADDED_BYTES);
-                assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).verifiedEarlyIndex(meta)).isPresent();
+                assertThat(
+                                new IndexStore(store, 1 << 20, List.of(new FactsPart()))
+                                        .verifiedEarlyIndex(meta))
+                        .isPresent();
                 for (int group = 0; group < meta.totalRecords(); group++) {
                     spans += store.open(meta).table(group).spanCount();
                 }

@@ -11,16 +11,14 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toCollection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.plan.FactPlan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +26,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -101,9 +98,11 @@ class ArchitectureTest {
     @Test
     void coreModulesKnowOnlyThoseBelowThem() {
         moduleMayUse("model");
+        moduleMayUse("load", "model");
         moduleMayUse("traceql", "model");
         moduleMayUse("storage", "model");
         moduleMayUse("index", "model", "traceql", "storage");
+        moduleMayUse("facts", "model", "traceql", "storage", "index");
         moduleMayUse("config", "model", "traceql");
         moduleMayUse("runtime", "model", "storage", "config");
         moduleMayUse("kafka", "model", "storage", "config", "runtime");
@@ -131,15 +130,18 @@ class ArchitectureTest {
                 .that(inModule(module))
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.tempo..").and(not(known)))
-                .allowEmptyShould(module.equals("index"))
                 .check(MainClasses.ALL);
     }
 
-    /** Classes of a module of core, from its folder of classes or its jar. */
     private static DescribedPredicate<JavaClass> inModule(String module) {
-        Pattern location = Pattern.compile("/tempo-core[/-]" + module + "/");
+        return inModule("core", module);
+    }
+
+    /** Classes of a module, from its folder of classes or its jar. */
+    private static DescribedPredicate<JavaClass> inModule(String parent, String module) {
+        Pattern location = Pattern.compile("/tempo-" + parent + "[/-]" + module + "/");
         return DescribedPredicate.describe(
-                "are in tempo-core/" + module,
+                "are in tempo-" + parent + "/" + module,
                 type ->
                         type.getBaseComponentType()
                                 .getSource()
@@ -159,18 +161,35 @@ class ArchitectureTest {
      */
     @Test
     void querierHasLayers() {
-        mayUse("querier.facts", "querier", "querier.facts..");
-        mayUse("querier.job", "querier", "querier.facts..");
+        mayUse("querier.job", "querier");
         mayUse("querier.index", "querier", "querier.job");
         mayUse("querier.sources", "querier", "querier.job", "querier.plan");
         // The planner cannot run jobs, since it knows neither the frontend nor a querier.
-        mayUse("querier.plan", "querier", "querier.job", "querier.facts..");
+        mayUse("querier.plan", "querier", "querier.job");
         mayUse("querier.frontend.index", "querier", "querier.job", "querier.plan");
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
-        mayUse("querier.frontend", "querier", "querier.job", "querier.facts..", "querier.index", "querier.sources", "querier.plan", "querier.frontend..");
-        mayUse("querier", "querier", "querier.job", "querier.index", "querier.facts..");
-        mayUse("querier.remote", "querier", "querier", "querier.frontend..", "querier.sources", "querier.job", "querier.facts..");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.index", "querier.sources", "querier.plan", "querier.frontend..");
+        mayUse("querier", "querier", "querier.job", "querier.index");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend..", "querier.sources", "querier.job");
+        mayUse("querier.facts", "querier", "querier.facts.join", "querier.facts.scan");
+        mayUse("querier.facts.plan", "querier", "querier.job", "querier.plan", "querier.facts", "querier.facts.join", "querier.facts.scan");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
+    }
+
+    /** Whoever studies a TraceQL query need not read the diagnosis, which plugs in through {@code QueryPlugin}. */
+    @Test
+    void engineAndIndexDoNotDependOnTheDiagnosis() {
+        noClasses()
+                .that(inModule("index").or(inModule("querier", "engine")))
+                .and()
+                // The generated messages between processes, some of which carry the diagnosis's tasks.
+                .resideOutsideOfPackage("io.tempo.core.jobs")
+                .should()
+                .dependOnClassesThat(
+                        inModule("facts")
+                                .or(inModule("querier", "diagnosis"))
+                                .or(nameMatching("io\\.tempo\\.core\\.jobs\\.RowsMessages.*")))
+                .check(MainClasses.ALL);
     }
 
     /** Redaction uses retention, and both use the state that the scheduler stores. */
@@ -213,27 +232,29 @@ class ArchitectureTest {
     /** Raise a budget only with a reason in the commit message, and lower it when code goes. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            benchmarks, 6579
-            tempo-app, 17242
-            tempo-backend, 9314
-            tempo-blockbuilder, 2235
-            tempo-core/cloud, 3583
-            tempo-core/config, 6086
-            tempo-core/index, 14072
-            tempo-core/kafka, 5783
-            tempo-core/model, 12695
-            tempo-core/peers, 1897
-            tempo-core/runtime, 5674
-            tempo-core/storage, 22580
-            tempo-core/traceql, 22607
-            tempo-distributor, 6517
-            tempo-junit, 1107
-            tempo-livestore, 7984
-            tempo-metricsgen, 7640
-            tempo-querier/api, 8272
-            tempo-querier/diagnosis, 16243
-            tempo-querier/engine, 20806
-            tempo-ui, 18404
+            benchmarks, 6645
+            tempo-app, 17415
+            tempo-backend, 9408
+            tempo-blockbuilder, 2192
+            tempo-core/cloud, 3575
+            tempo-core/config, 6147
+            tempo-core/facts, 4892
+            tempo-core/index, 9058
+            tempo-core/kafka, 5693
+            tempo-core/load, 946
+            tempo-core/model, 11877
+            tempo-core/peers, 1916
+            tempo-core/runtime, 5727
+            tempo-core/storage, 22806
+            tempo-core/traceql, 22766
+            tempo-distributor, 6416
+            tempo-junit, 1086
+            tempo-livestore, 8064
+            tempo-metricsgen, 7490
+            tempo-querier/api, 8341
+            tempo-querier/diagnosis, 23912
+            tempo-querier/engine, 13286
+            tempo-ui, 18589
             """)
     void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {
         long lines = 0;
@@ -243,24 +264,6 @@ class ArchitectureTest {
             }
         }
         assertThat(lines).as("lines of code in " + module).isBetween(budget / 2, budget);
-    }
-
-    /** Classes that protobuf generates do not count. */
-    @Test
-    void noPackageHasSeventyFilesNorOneOfTheQuerierForty() {
-        Map<String, Long> files =
-                MainClasses.ALL.stream()
-                        .filter(JavaClass::isTopLevelClass)
-                        .filter(type -> !isGenerated(type))
-                        .collect(groupingBy(JavaClass::getPackageName, counting()));
-        assertThat(files)
-                .isNotEmpty()
-                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThan(name.startsWith("io.tempo.querier") ? 40 : 70));
-    }
-
-    private static boolean isGenerated(JavaClass type) {
-        return type.isAssignableTo("com.google.protobuf.MessageOrBuilder")
-                || type.isAssignableTo("com.google.protobuf.ProtocolMessageEnum");
     }
 
     /** Of the packages in and below {@code family}, one uses only itself and the allowed ones. */

@@ -2,13 +2,12 @@ package io.tempo.app.process;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.server.RequestDurations;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TagNamesTask;
@@ -50,7 +49,7 @@ final class MeasuredJobs implements JobRunner {
     private static String route(Task<?> task) {
         return switch (task) {
             case SearchTask _, Task.OfParts<?> _ -> "querier_api_search";
-            case SeriesTask _, FactTask _, JoinTask _ -> "querier_api_metrics_query_range";
+            case SeriesTask _, PluginTask<?> _ -> "querier_api_metrics_query_range";
             case TagNamesTask _ -> "querier_api_v2_search_tags";
             case TagValuesTask _ -> "querier_api_v2_search_tag_tagname_values";
             case IndexTask<?> _ -> "querier_index";

@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * Reads the index of one block for a job. If the index is missing or cannot be read, its methods
  * return nothing, and the job scans the block. Not thread-safe.
  */
-final class BlockIndexReader {
+public final class BlockIndexReader {
 
     private static final int CONCURRENT_READS = 8;
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(BlockIndexReader.class);
@@ -40,7 +40,7 @@ final class BlockIndexReader {
     private Optional<IndexFile> file = Optional.empty();
 
     @FunctionalInterface
-    interface Read<T> {
+    public interface Read<T> {
         Optional<T> from(IndexFile file) throws IOException;
     }
 
@@ -54,16 +54,16 @@ final class BlockIndexReader {
         return new BlockIndexReader(indexes, block, Optional.empty());
     }
 
-    static BlockIndexReader ofLocal(BlockPart block) {
+    public static BlockIndexReader ofLocal(BlockPart block) {
         return new BlockIndexReader(IndexStore.of(block), block.meta(), Optional.of(block));
     }
 
-    BlockMeta block() {
+    public BlockMeta block() {
         return block;
     }
 
     /** Empty if the block has no usable index. */
-    <T> Optional<T> read(Read<T> read) {
+    public <T> Optional<T> read(Read<T> read) {
         try {
             if (!isOpened) {
                 isOpened = true;
@@ -89,7 +89,7 @@ final class BlockIndexReader {
      * Reads the index as {@link #read(Read)} does, and gives up the job's processor while it waits
      * for {@code bytes} bytes.
      */
-    <T> Optional<T> read(ReadThrottle throttle, long bytes, Read<T> read) {
+    public <T> Optional<T> read(ReadThrottle throttle, long bytes, Read<T> read) {
         throttle.beforeRead(bytes);
         Optional<T> result = read(read);
         throttle.afterRead();

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * The job reserves memory before it fetches, decodes or collects data. It holds a processor only
  * while it computes, and gives it up while it waits for the bucket. Not thread-safe.
  */
-final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
+public final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
 
     /** The granularity of reservations. The first one also covers the thread and a footer. */
     private static final long STEP_BYTES = 256 << 10;
@@ -63,7 +63,7 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
      *
      * @param columnBytes reserved at once; more follows if the job decodes more
      */
-    void begin(MemoryCategory step, long columnBytes) {
+    public void begin(MemoryCategory step, long columnBytes) {
         category = step;
         expectedBytes = columnBytes;
         // Lookups are short, so they leave it to the operating system to share the processors.
@@ -79,13 +79,13 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
     }
 
     /** Reserves further bytes until the job ends. */
-    void keep(long bytes) {
+    public void keep(long bytes) {
         keptBytes += bytes;
         grow();
     }
 
     /** Ends the work on a table or source: only the answer is kept. */
-    void end() {
+    public void end() {
         needsProcessor = false;
         releaseProcessor();
         tableNanos = 0;

@@ -13,13 +13,12 @@ import io.tempo.core.recent.SegmentSlice;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -139,12 +138,12 @@ public final class PartitionReader {
                         new Answer.Traces(found, views.moment(), List.of()), result.work());
             }
             case Job.Scan scan -> visit(job, scan.task(), views.parts(), views, control);
-            case Job.Facts facts -> {
-                Function<LivePart, List<SegmentSlice>> slices = live -> live.slices(facts.task().queryStartNanos(), views.completeNanos());
-                yield FactRun.of(facts, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, slices)));
+            case Job.PluginScan scan -> {
+                Function<LivePart, List<SegmentSlice>> slices = live -> live.slices(scan.task().queryStartNanos(), views.completeNanos());
+                yield RunnerPlugin.INSTANCE.get().scan(scan, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, slices)));
             }
             case Job.Recent asked -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), asked.task(), views.parts());
-            case Job.Join _, Job.Index _, Job.FindSplit _ -> throw new AssertionError("their scopes are no partitions");
+            case Job.PluginJoin _, Job.Index _, Job.FindSplit _ -> throw new AssertionError("their scopes are no partitions");
             case Job.Lookup(_, Task.OfTraces<?> traces, _) ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
@@ -215,11 +214,10 @@ public final class PartitionReader {
                 long endMillis = TimeUnit.NANOSECONDS.toMillis(tables.endNanos());
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
-            case FactTask rows ->
-                    clock.millis() - lag.toMillis() < 1000 * rows.query().window().endSecond();
+            case PluginTask.Scan<?> scan -> clock.millis() - lag.toMillis() < 1000 * scan.endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
-            case Task.OfParts<?> _, JoinTask _, IndexTask<?> _ -> false;
+            case Task.OfParts<?> _, PluginTask.Join<?> _, IndexTask<?> _ -> false;
         };
     }
 

@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.HashRange;
+import io.tempo.core.recent.LivePart;
 import io.tempo.core.split.FragmentReader;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
@@ -75,12 +76,10 @@ public final class Querier implements JobRunner {
                             running,
                             scheduler,
                             run -> visit(run, scan, running));
-            case Job.Facts facts -> FactRun.of(facts, running, scheduler, run -> visit(run, facts.scope()));
-            case Job.Join join ->
-                    JoinRun.of(
-                            join.task().query(),
-                            join.task().queryStartNanos(),
-                            join.scope().shares(),
+            case Job.PluginScan scan -> RunnerPlugin.INSTANCE.get().scan(scan, running, scheduler, run -> visit(run, scan.scope()));
+            case Job.PluginJoin join ->
+                    RunnerPlugin.INSTANCE.get().join(
+                            join,
                             running,
                             one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
             case Job.Index index ->
@@ -153,10 +152,11 @@ public final class Querier implements JobRunner {
         }
     }
 
-    private void visit(FactRun run, Scope.Source scope) {
+    private void visit(RunnerPlugin.SourceVisitor run, Scope.Source scope) {
         switch (scope) {
-            case Scope.Live live -> run.visit(live.part());
-            case Scope.LocalBlock local -> run.visit(local.part(), local.fromRowGroup(), local.toRowGroup());
+            case Scope.Live live -> run.visit(live.part(), LivePart::slices);
+            case Scope.LocalBlock local ->
+                    run.visit(local.part().store(), BlockIndexReader.ofLocal(local.part()), local.fromRowGroup(), local.toRowGroup());
             case Scope.StoredBlock stored -> run.visit(store, index(stored), stored.fromRowGroup(), stored.toRowGroup());
             case Scope.Partitions recent -> throw new IllegalStateException("only live-stores have " + recent.name());
         }

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Collects the read errors of one job, which make its result partial. Thread-safe. */
-final class ReadErrors {
+public final class ReadErrors {
 
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(ReadErrors.class);
 
@@ -24,7 +24,7 @@ final class ReadErrors {
     private final Set<UUID> gone = new LinkedHashSet<>();
 
     /** Records that part of a block could not be read. */
-    synchronized void add(Exception e) {
+    public synchronized void add(Exception e) {
         // By the kind of failure, since an outage of the bucket affects every block.
         WARNINGS.warn(
                 Throwables.getRootCause(e).getClass(),
@@ -44,13 +44,13 @@ final class ReadErrors {
     }
 
     /** Records what a job that this one has asked for could not read. */
-    synchronized void add(JobWork other) {
+    public synchronized void add(JobWork other) {
         problems.addAll(other.unreadable());
         gone.addAll(other.gone());
     }
 
     /** The work of a job that began at a {@link System#nanoTime}, with these errors. */
-    synchronized JobWork work(SearchStats stats, int rowGroups, long beganNanos) {
+    public synchronized JobWork work(SearchStats stats, int rowGroups, long beganNanos) {
         return new JobWork(
                 stats.inspectedTraces(),
                 stats.inspectedSpans(),

@@ -13,34 +13,47 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TraceSubset;
 
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
- * Finds the rows of a row group whose traces match a filter of the diagnosis, ignoring the query's
- * time range. It executes the plan of a {@link ScanPlanner}, as {@link TableRun} does. Not
- * thread-safe.
+ * Finds the rows of a row group whose traces match a TraceQL filter, ignoring the query's time
+ * range. It executes the plan of a {@link ScanPlanner}, as {@link TableRun} does. Not thread-safe.
  */
-final class RowFinder {
+public final class RowFinder {
     private final SearchTask search;
     private final Query query;
     private final MatchingTraces filter;
-    private final FactRun.Context context;
+    private final ScanScheduler scheduler;
+    private final SearchStats stats;
+    private final Consumer<String> steps;
     private final JobResources job;
 
-    RowFinder(String text, FactRun.Context context) {
+    /**
+     * Creates a finder for a filter; {@code steps} receives the name of each plan that it executes.
+     */
+    public RowFinder(
+            String text,
+            JobResources job,
+            ScanScheduler scheduler,
+            SearchStats stats,
+            Consumer<String> steps) {
         this.search =
                 new SearchTask(
                         new SearchTask.Question.TraceQlQuery(text),
                         new SearchTask.Limits(0, Long.MAX_VALUE, 1, 1, Long.MAX_VALUE));
         this.query = TraceQl.parseAndValidate(text);
         this.filter = MatchingTraces.of(query);
-        this.context = context;
-        this.job = context.job();
+        this.job = job;
+        this.scheduler = scheduler;
+        this.stats = stats;
+        this.steps = steps;
     }
 
     /**
@@ -48,14 +61,14 @@ final class RowFinder {
      *
      * @throws UncheckedIOException if the block cannot be read
      */
-    BitSet find(BlockReader block, int rowGroup, BlockIndexReader index) {
+    public BitSet find(BlockReader block, int rowGroup, BlockIndexReader index) {
         job.beforeRead(0);
         Optional<Stripes> stripes =
                 index.matching(rowGroup, IndexSearch.Window.NONE, search.condition());
         job.afterRead();
         TraceTable table = block.table(rowGroup, job);
         if (stripes.isEmpty()) {
-            context.did("excluded by the index");
+            steps.accept("excluded by the index");
             return new BitSet();
         }
         ScanPlanner planner =
@@ -64,7 +77,7 @@ final class RowFinder {
                         FlatQuery.of(QueryPlan.of(query)),
                         job,
                         new FragmentTests(search, TraceSubset.ALL),
-                        context.stats());
+                        stats);
         ScanPlanner.Plan plan =
                 planner.plan(
                         block,
@@ -73,7 +86,7 @@ final class RowFinder {
                         stripes.get(),
                         table,
                         search.begin(job, () -> TraceIds.NONE));
-        context.did(plan.step());
+        steps.accept(plan.step());
         return switch (plan) {
             case ScanPlanner.Striped(Stripes few, _) -> test(table, rowsOf(few, table));
             case ScanPlanner.Flat(FlatScan scan, _) -> test(scan);
@@ -96,7 +109,7 @@ final class RowFinder {
 
     private BitSet test(FlatScan scan) {
         job.begin(MemoryCategory.SCAN, scan.memoryBytes());
-        context.stats().add(0, scan.spans(), scan.bytesRead());
+        stats.add(0, scan.spans(), scan.bytesRead());
         return scan.traces(filter);
     }
 
@@ -108,7 +121,7 @@ final class RowFinder {
                 table.memoryBytes(filter.readsAllAttributes())
                         * rows.length
                         / Math.max(1, table.traceCount());
-        int parts = Math.min(rows.length, Math.max(1, context.scheduler().parts(bytes, false)));
+        int parts = Math.min(rows.length, Math.max(1, scheduler.parts(bytes, false)));
         BitSet found = new BitSet();
         for (int part = 0; part < parts; part++) {
             int from = (int) ((long) rows.length * part / parts);
@@ -123,7 +136,7 @@ final class RowFinder {
             job.end();
             job.begin(MemoryCategory.FETCH, 0);
         }
-        context.stats().add(0, 0, table.bytesRead());
+        stats.add(0, 0, table.bytesRead());
         return found;
     }
 }

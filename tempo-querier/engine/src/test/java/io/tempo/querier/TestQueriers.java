@@ -19,7 +19,12 @@ public final class TestQueriers {
     }
 
     public static Querier of(BlockStore store, JobRunner partitions) {
-        return new Querier(store, partitions, scheduler(), new IndexStore(store, 1 << 20, List.of(new FactsPart())), false);
+        return new Querier(
+                store,
+                partitions,
+                scheduler(),
+                new IndexStore(store, 1 << 20, List.of(new FactsPart())),
+                false);
     }
 
     /** It has half of the heap, and any number of processors. */

@@ -420,7 +420,10 @@ final class UpgradeTest {
             copy.put(key, bytes);
             // Only the store applies the rules that decide whether a file is made again.
             IndexFile file =
-                    new IndexStore(new BlockStore(copy, 0, 0, new ColumnCache(0)), 0, List.of(new FactsPart()))
+                    new IndexStore(
+                                    new BlockStore(copy, 0, 0, new ColumnCache(0)),
+                                    0,
+                                    List.of(new FactsPart()))
                             .open(
                                     new IndexEntry(
                                             key,

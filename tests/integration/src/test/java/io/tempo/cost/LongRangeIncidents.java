@@ -14,10 +14,10 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.plan.TestBudgets;
 import io.tempo.simulation.Simulation;
 
 import java.io.IOException;
@@ -103,7 +103,7 @@ final class LongRangeIncidents {
     private static IncidentReport search(IndexKit.Server server, long fromSecond, long periods)
             throws InterruptedException {
         long end = START + periods * PERIOD_SECONDS - 1;
-        return server.frontend.diagnose(
+        return server.frontend.withSubqueries(
                 FrontendKit.query(),
                 queries -> {
                     DiagnosisSession session =

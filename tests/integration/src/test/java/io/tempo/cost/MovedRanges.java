@@ -12,9 +12,9 @@ import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.IndexKit;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.TestBudgets;
 
 import java.io.IOException;
 import java.time.Duration;

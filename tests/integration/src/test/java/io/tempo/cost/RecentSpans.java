@@ -21,14 +21,14 @@ import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.queue.LocalWorkers;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -113,7 +113,7 @@ final class RecentSpans implements RecentPartitions, JobRunner {
         long start = START.getEpochSecond();
         DiagnosisFilter range = DiagnosisFilter.of("", start, start + seconds - 1);
         long requests =
-                kit.frontend.diagnose(
+                kit.frontend.withSubqueries(
                         FrontendKit.query(),
                         queries -> {
                             DiagnosisSession session =

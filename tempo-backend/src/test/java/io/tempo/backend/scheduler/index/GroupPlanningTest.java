@@ -44,7 +44,8 @@ class GroupPlanningTest {
 
     private final BlockStore store =
             new BlockStore(new MemoryObjectStore(), 1 << 20, 1 << 20, new ColumnCache(0));
-    private final TenantFiles files = new TenantFiles(TENANT, new IndexStore(store, 0, List.of(new FactsPart())));
+    private final TenantFiles files =
+            new TenantFiles(TENANT, new IndexStore(store, 0, List.of(new FactsPart())));
     private final IndexPlanner planner = new IndexPlanner(TENANT, new NoMerges(), HOUR);
     private final List<BlockMeta> live = new ArrayList<>();
     private final List<CompactedBlock> expired = new ArrayList<>();

@@ -211,7 +211,9 @@ final class IndexStoreTest {
             writer.pageBeyondLimit(marker, new byte[0]);
         }
         List<IndexPart.Builder> builders =
-                IndexParts.with(List.of(new FactsPart())).stream().map(part -> part.builder(block, MEMORY)).toList();
+                IndexParts.with(List.of(new FactsPart())).stream()
+                        .map(part -> part.builder(block, MEMORY))
+                        .toList();
         IndexPart.addRowGroup(builders, 0, block.table(0), sliceSpans, writer);
         for (IndexPart.Builder builder : builders) {
             builder.write(writer);
@@ -335,7 +337,8 @@ final class IndexStoreTest {
         assertThat(indexes.catalog(TENANT)).isEqualTo(IndexCatalog.EMPTY);
 
         indexes.publish(TENANT, surveyed);
-        IndexCatalog found = new IndexStore(blocks, 1 << 20, List.of(new FactsPart())).catalog(TENANT);
+        IndexCatalog found =
+                new IndexStore(blocks, 1 << 20, List.of(new FactsPart())).catalog(TENANT);
         assertThat(found).isEqualTo(surveyed).isEqualTo(indexes.catalog(TENANT));
         assertThat(found.fileOf(first.blockId())).contains(day);
         assertThat(found.fileOf(new UUID(0, 2))).contains(later);

@@ -54,7 +54,11 @@ final class IndexParts {
     /** Returns the parts that this module defines, followed by those of other modules. */
     static List<IndexPart> with(List<IndexPart> extraParts) {
         return Stream.concat(
-                        Stream.of(new TimesPart(), new RollupPart(), new ValuesPart(), new FlatTablePart()),
+                        Stream.of(
+                                new TimesPart(),
+                                new RollupPart(),
+                                new ValuesPart(),
+                                new FlatTablePart()),
                         extraParts.stream())
                 .toList();
     }
@@ -66,7 +70,8 @@ final class IndexParts {
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index, List<IndexPart> parts) throws IOException {
-        return parts.stream().noneMatch(part -> part.requiresRebuildOf(index)) && !index.isOutdated();
+        return parts.stream().noneMatch(part -> part.requiresRebuildOf(index))
+                && !index.isOutdated();
     }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
@@ -125,7 +130,11 @@ final class IndexParts {
      * pays for the layer that the blocks' own rollups have beyond their share.
      */
     private static void writeGroup(
-            List<IndexFile> blocks, List<IndexPart> parts, double share, IndexWriter out, long memoryBytes)
+            List<IndexFile> blocks,
+            List<IndexPart> parts,
+            double share,
+            IndexWriter out,
+            long memoryBytes)
             throws IOException {
         long maxBytes = 0;
         for (IndexFile block : blocks) {
@@ -134,7 +143,9 @@ final class IndexParts {
             maxBytes += (long) (share * stored) - extra;
         }
         for (IndexPart part :
-                parts.stream().sorted(Comparator.comparing(RollupPart.class::isInstance)).toList()) {
+                parts.stream()
+                        .sorted(Comparator.comparing(RollupPart.class::isInstance))
+                        .toList()) {
             part.mergeGroup(blocks, out, memoryBytes, maxBytes - out.sizeWithHeadPages());
             if (part instanceof ValuesPart) {
                 // A value index cannot be cut, and without sums a query would read every block.
@@ -153,7 +164,7 @@ final class IndexParts {
     static long writeDay(
             List<IndexFile> blocks,
             List<IndexPart> parts,
- OptionalDouble groupShare,
+            OptionalDouble groupShare,
             OutputStream out,
             long memoryBytes,
             BooleanSupplier cancelled)
@@ -162,7 +173,7 @@ final class IndexParts {
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
         NamingRules.mark(writer);
         if (groupShare.isPresent()) {
-            writeGroup(blocks, parts,  groupShare.getAsDouble(), writer, memoryBytes);
+            writeGroup(blocks, parts, groupShare.getAsDouble(), writer, memoryBytes);
         } else {
             for (IndexPart part : parts) {
                 part.merge(blocks, writer, memoryBytes);

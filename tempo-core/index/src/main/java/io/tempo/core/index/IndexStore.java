@@ -290,7 +290,9 @@ public final class IndexStore {
         String key = folder(tenant.value()) + day + '-' + UUID.randomUUID() + DAY_SUFFIX;
         while (true) {
             try (ObjectOutput out = objects.create(key)) {
-                long size = IndexParts.writeDay(files, parts,  groupShare, out, memoryBytes / 2, cancelled);
+                long size =
+                        IndexParts.writeDay(
+                                files, parts, groupShare, out, memoryBytes / 2, cancelled);
                 commit(out, cancelled);
                 return new IndexEntry(
                         key,

@@ -29,11 +29,11 @@ import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.requests.SamplingReport;
 import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.time.Instant;
 import java.util.EnumSet;
@@ -312,7 +312,7 @@ final class DiagnosisApi {
         Instant now = api.clock().instant();
         T answer =
                 api.frontend()
-                        .diagnose(
+                        .withSubqueries(
                                 context,
                                 queries -> {
                                     DiagnosisSession session =

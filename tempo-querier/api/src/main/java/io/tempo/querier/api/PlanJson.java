@@ -3,14 +3,11 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.json.Json;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.JoinGroups;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.plan.BlockSample;
-import io.tempo.querier.plan.Coverage;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.JoinGroups;
 import io.tempo.querier.plan.JoinStrategy;
 import io.tempo.querier.plan.ReadPlan;
-import io.tempo.querier.plan.ScanSample;
 import io.tempo.querier.plan.TraceQlPlan;
 
 import java.time.Instant;
@@ -23,30 +20,18 @@ final class PlanJson {
 
     static ObjectNode of(ReadPlan plan) {
         ObjectNode node = Json.MAPPER.createObjectNode();
-        switch (plan) {
-            case TraceQlPlan spans ->
-                    node.put("data", "spans")
-                            .put("scans", spans.scans().size())
-                            .put("candidateScans", spans.candidates());
-            case FactPlan facts -> write(facts, node);
+        if (plan instanceof TraceQlPlan spans) {
+            node.put("data", "spans")
+                    .put("scans", spans.scans().size())
+                    .put("candidateScans", spans.candidates());
+        } else if (plan instanceof FactPlan facts) {
+            write(facts, node);
         }
-        node.put(
-                "coverage",
-                switch (plan.coverage()) {
-                    case Coverage.Complete _ -> "complete";
-                    case Coverage.Precomputed sums ->
-                            sums.fromDayFiles() ? "sums of day files" : "sums of blocks";
-                    case Coverage.FirstRows _ -> "share of each block";
-                    case Coverage.Newest _ -> "newest blocks";
-                    case Coverage.Subset _ -> "subset";
-                    case Coverage.SampledSpans _ -> "sample of spans";
-                    case BlockSample _, ScanSample _ -> "weighted sample";
-                });
-        switch (plan.join()) {
-            case JoinStrategy.Simple join ->
-                    node.put("join", join.name().toLowerCase(Locale.ROOT).replace('_', ' '));
-            case JoinGroups groups ->
-                    node.put("join", "in queriers").put("joinGroups", groups.count());
+        node.put("coverage", plan.coverage().label());
+        if (plan.join() instanceof JoinStrategy.Simple join) {
+            node.put("join", join.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+        } else if (plan.join() instanceof JoinGroups groups) {
+            node.put("join", "in queriers").put("joinGroups", groups.count());
         }
         plan.coverage().warning().ifPresent(warning -> node.put("warning", warning));
         return node;

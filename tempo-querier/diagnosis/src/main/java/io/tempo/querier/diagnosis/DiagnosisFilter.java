@@ -18,9 +18,9 @@ import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.facts.plan.FactRequest;
+import io.tempo.querier.facts.plan.SampleLimit;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.plan.FactRequest;
-import io.tempo.querier.plan.SampleLimit;
 
 import java.util.List;
 import java.util.Optional;

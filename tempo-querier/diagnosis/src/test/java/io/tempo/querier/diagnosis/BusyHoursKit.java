@@ -10,11 +10,11 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -35,7 +35,7 @@ public final class BusyHoursKit {
     public final IndexKit index = new IndexKit();
 
     /** The jobs on facts that queriers have run for the last request. */
-    final List<Job.Facts> jobs = new CopyOnWriteArrayList<>();
+    final List<Job.PluginScan> jobs = new CopyOnWriteArrayList<>();
 
     private final Random random = new Random(7);
     private final int operations;
@@ -45,7 +45,7 @@ public final class BusyHoursKit {
         this.operations = operations;
         index.resultCacheBytes = resultCacheBytes;
         index.onJob(job -> {
-            if (job instanceof Job.Facts facts) {
+            if (job instanceof Job.PluginScan facts) {
                 jobs.add(facts);
             }
         });
@@ -113,7 +113,7 @@ public final class BusyHoursKit {
             throws InterruptedException {
         jobs.clear();
         Instant now = Instant.ofEpochSecond(START + 86_400);
-        return server.frontend.diagnose(
+        return server.frontend.withSubqueries(
                 FrontendKit.query(),
                 queries -> question.of(new DiagnosisSession(queries, now, budget, false)));
     }

@@ -44,26 +44,26 @@ import io.tempo.querier.facts.JoinCodec;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.ReadFragments;
-import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.job.JoinTask;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.FixedView;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.Subqueries;
 import io.tempo.querier.frontend.TraceQuery;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.MemoryPart;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.RecentSource;
@@ -256,15 +256,14 @@ final class HashRangesTest {
             }
             for (String filter :
                     List.of("", "{ span.n < 30 }", "{ name = `order` } >> { span.n < 30 }")) {
-                server.frontend.diagnose(
+                server.frontend.withSubqueries(
                         FrontendKit.query(), queries -> diagnose(queries, filter, answers));
             }
         }
         return answers;
     }
 
-    private static Object diagnose(
-            DiagnosisQueries queries, String filter, Map<String, Object> answers)
+    private static Object diagnose(Subqueries queries, String filter, Map<String, Object> answers)
             throws InterruptedException {
         ReadBudget limits = TestBudgets.of(1_000_000, 10_000, 2_000, 100);
         DiagnosisSession session =
@@ -327,7 +326,7 @@ final class HashRangesTest {
         TraceQuery query = new TraceQuery(id, TraceQuery.Where.EVERYWHERE, 0, Long.MAX_VALUE, 0);
         return server
                 .frontend
-                .diagnose(FrontendKit.query(), queries -> queries.trace(query))
+                .withSubqueries(FrontendKit.query(), queries -> queries.trace(query))
                 .getResourceSpansList()
                 .stream()
                 .flatMap(resource -> resource.getScopeSpansList().stream())
@@ -370,7 +369,7 @@ final class HashRangesTest {
 
         jobs.clear();
         try (IndexKit.Server server = kit.server()) {
-            server.frontend.diagnose(
+            server.frontend.withSubqueries(
                     FrontendKit.query(),
                     queries -> diagnose(queries, "{ span.n < 30 }", new TreeMap<>()));
             assertThat(jobs).anyMatch(job -> job.task() instanceof JoinTask);
@@ -412,7 +411,7 @@ final class HashRangesTest {
         jobs.clear();
         DiagnosisFilter range = DiagnosisFilter.of("", START + start, START + end);
         ReadBudget budget = TestBudgets.of(100_000, 10_000, 2_000, 100);
-        return server.frontend.diagnose(
+        return server.frontend.withSubqueries(
                 FrontendKit.query(),
                 queries -> {
                     DiagnosisSession session =
@@ -473,7 +472,7 @@ final class HashRangesTest {
         DiagnosisFilter all = DiagnosisFilter.of(filter, START, START + SECONDS);
         try (IndexKit.Server server = store(spans, 4, _ -> 6, 0).server()) {
             jobs.clear();
-            server.frontend.diagnose(
+            server.frontend.withSubqueries(
                     FrontendKit.query(),
                     queries ->
                             Changes.between(

@@ -14,7 +14,7 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.plan.TestBudgets;
+import io.tempo.querier.facts.plan.TestBudgets;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

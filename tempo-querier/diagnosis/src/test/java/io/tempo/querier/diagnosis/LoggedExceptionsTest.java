@@ -18,7 +18,7 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.requests.Requests;
-import io.tempo.querier.plan.TestBudgets;
+import io.tempo.querier.facts.plan.TestBudgets;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -14,12 +14,12 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.Wire;
 
 import java.io.IOException;
@@ -176,7 +176,7 @@ final class LongRangeKit {
             throws InterruptedException {
         jobs.set(0);
         Instant now = Instant.ofEpochSecond(END + 600);
-        return server.frontend.diagnose(
+        return server.frontend.withSubqueries(
                 FrontendKit.query(),
                 queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }

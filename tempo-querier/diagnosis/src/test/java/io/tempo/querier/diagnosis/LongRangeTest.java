@@ -35,10 +35,11 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.ReadFragments;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -322,8 +323,8 @@ class LongRangeTest {
         own.index.resultCacheBytes = 0;
         Queue<FactQuery> asked = new ConcurrentLinkedQueue<>();
         own.index.onJob(job -> {
-            if (job instanceof Job.Facts facts) {
-                asked.add(facts.task().query());
+            if (job instanceof Job.PluginScan facts) {
+                asked.add(((FactTask) facts.task()).query());
             }
         });
         try (IndexKit.Server server = own.index.server()) {

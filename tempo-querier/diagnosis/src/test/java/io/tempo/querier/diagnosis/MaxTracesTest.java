@@ -24,10 +24,11 @@ import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.CountSpans;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -513,8 +514,8 @@ class MaxTracesTest {
                         withFrequentSplitCalls().add(START, 2, slowCall("web", "bank.example")));
         Set<ReadWindow> counted = ConcurrentHashMap.newKeySet();
         source.onJob(job -> {
-            if (job instanceof Job.Facts facts
-                    && facts.task().query() instanceof CountSpans count
+            if (job instanceof Job.PluginScan facts
+                    && ((FactTask) facts.task()).query() instanceof CountSpans count
                     && count.shortcut() == CountSpans.Shortcut.NONE) {
                 counted.add(count.window());
             }
@@ -579,8 +580,8 @@ class MaxTracesTest {
                         .inRowGroups();
         Set<Scope.Source> scanned = ConcurrentHashMap.newKeySet();
         source.onJob(job -> {
-            if (job instanceof Job.Facts facts
-                    && facts.task().query() instanceof CountSpans count
+            if (job instanceof Job.PluginScan facts
+                    && ((FactTask) facts.task()).query() instanceof CountSpans count
                     && count.shortcut() == CountSpans.Shortcut.NONE) {
                 scanned.add(facts.scope());
             }
@@ -615,7 +616,7 @@ class MaxTracesTest {
         SpanSource source =
                 new SpanSource()
                         .withRandomIds(new Random(1))
-                        .within(new ReadBudget(20_000_000, 0, 0, 100, 0, 0, 100_000, 0))
+                        .within(new ReadBudget(20_000_000, 0, 0, 100, 0, 0, 100_000))
                         .add(START, 1_600, server("web", 1))
                         .add(START, 32, server("web", 1).named("rare"))
                         .inBlocks(one ->

@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.facts.SumStoredCounts;
+import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.frontend.IndexKit;
 
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ final class MovedRangeTest {
 
     private static List<BlockMeta> blocksOfJobs(BusyHoursKit kit) {
         return kit.jobs.stream()
-                .filter(job -> !(job.task().query() instanceof SumStoredCounts))
+                .filter(job -> !(((FactTask) job.task()).query() instanceof SumStoredCounts))
                 .map(job -> job.scope().block().orElseThrow())
                 .distinct()
                 .toList();

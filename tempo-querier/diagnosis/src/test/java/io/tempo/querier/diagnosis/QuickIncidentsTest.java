@@ -19,10 +19,10 @@ import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.SampleCallTrees;
-import io.tempo.querier.job.FactTask;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.TestBudgets;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -18,8 +18,8 @@ import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.requests.Requests;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.TestBudgets;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.TestBudgets;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

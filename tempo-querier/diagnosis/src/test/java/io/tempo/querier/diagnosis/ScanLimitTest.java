@@ -141,6 +141,17 @@ class ScanLimitTest {
                 .isCloseTo(spans(whole, "baseline"), withinPercentage(25));
     }
 
+    @Test
+    void sampledMetricsSayThatFragmentsWereNotJoined() throws Exception {
+        TimeAxis axis = LongRangeKit.ALL.during(START, END).axis(7 * 86_400);
+        String query = "{ } | rate() by (trace.plan) with (" + LIMIT + ")";
+
+        MetricsAnswer sample = kit.count(session -> session.metrics(query, axis));
+
+        assertThat(sample.caveats().estimated())
+                .anyMatch(text -> text.contains("without joining split traces"));
+    }
+
     private static double spans(MetricsAnswer answer, String side) {
         return answer.series().stream()
                 .filter(series -> series.labels().toString().contains(side))

@@ -13,11 +13,11 @@ import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountTraces;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FixedView;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
-import io.tempo.querier.job.FactTask;
-import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.remote.MemoryPart;
 import io.tempo.querier.sources.RecentSource;
 
@@ -83,7 +83,7 @@ class SharedIncidentsTest {
 
     private <T> T ask(String tenant, boolean isShared, SpanSource.Question<T> question)
             throws InterruptedException {
-        return server.frontend.diagnose(
+        return server.frontend.withSubqueries(
                 FrontendKit.query(tenant, new AtomicBoolean(), Duration.ZERO),
                 queries ->
                         question.of(

@@ -21,11 +21,11 @@ import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -228,7 +228,7 @@ public final class SpanSource {
         Instant now = ask(DiagnosisSession::now);
         MemoryPool pool = new MemoryPool(poolBytes, poolBytes / 8, new SimpleMeterRegistry());
         try (IndexKit.Server server = kit.new Server(pool.queries(), TestQueriers.scheduler())) {
-            return server.frontend.diagnose(
+            return server.frontend.withSubqueries(
                     FrontendKit.query(),
                     queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
         }

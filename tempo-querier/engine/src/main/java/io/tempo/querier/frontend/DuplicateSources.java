@@ -78,7 +78,7 @@ final class DuplicateSources {
 
     private static Optional<Bounds> recentTimes(QuerySession session, Sources all, Bounds times)
             throws InterruptedException {
-        return session.facts().sources().stream()
+        return session.slices().stream()
                 .filter(one ->
                         one.tenant().equals(all.tenant())
                                 && one.source() instanceof Scope.Partitions)

@@ -12,7 +12,7 @@ import java.util.List;
  * thread calls the other methods.
  */
 @FunctionalInterface
-interface Merger {
+public interface Merger {
 
     /** Adds the result of a job, or of one of the jobs that it was split into. */
     void merge(PlannedJob job, JobResult result);

@@ -101,11 +101,11 @@ public final class QueryFrontend {
         return answer(query, session -> new SearchRun(session, task, page, partial).run(true));
     }
 
-    /** Makes an answer of the diagnosis, whose queries all see the data as it was at one moment. */
-    public <T> T diagnose(QueryContext query, DiagnosisQueries.Answering<T> answering)
+    /** Builds a response from several queries, which all see the same snapshot of the data. */
+    public <T> T withSubqueries(QueryContext query, Subqueries.Answering<T> answering)
             throws InterruptedException {
         return answer(
-                query, session -> answering.answer(new DiagnosisQueries(session, traces, joins)));
+                query, session -> answering.answer(new Subqueries(session, traces, joins)));
     }
 
     /** The series of a metrics query. */

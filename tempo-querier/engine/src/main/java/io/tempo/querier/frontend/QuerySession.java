@@ -1,5 +1,8 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.ClassToInstanceMap;
+import com.google.common.collect.MutableClassToInstanceMap;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.config.QueryFrontendConfig;
@@ -19,17 +22,17 @@ import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryWork;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
-import io.tempo.querier.frontend.index.DayFileSums;
+import io.tempo.querier.frontend.index.IndexJobs;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.QueueFullException;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.sources.SourceOpener;
 import io.tempo.querier.sources.Sources;
@@ -43,13 +46,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * One query being answered: the data as it was when the query began, its place in the queue, and
  * the memory that its answer takes, which is given back when the client has the answer. For one
  * thread.
  */
-final class QuerySession implements AutoCloseable {
+public final class QuerySession implements AutoCloseable {
 
     /** How often a query begins, at most, because blocks were deleted before it had read them. */
     private static final int MOST_BEGINNINGS = 5;
@@ -77,8 +81,9 @@ final class QuerySession implements AutoCloseable {
     private long held;
     private long maxBytes;
     private Throwable failure;
-    private FactJobs facts;
-    private Planning planning;
+    private long openedNanos;
+    private List<SourceSlice> slices;
+    private final ClassToInstanceMap<Object> pluginState = MutableClassToInstanceMap.create();
 
     /** What all queries of a frontend share. */
     record Services(
@@ -107,9 +112,10 @@ final class QuerySession implements AutoCloseable {
             sources.add(opener.open(tenant));
         }
         query.explanation().opened(sources);
-        // Both remember what they have read of the sources, so they begin anew with them.
-        facts = new FactJobs(this);
-        planning = new Planning(this, facts);
+        openedNanos = System.nanoTime();
+        // Both describe the previous sources.
+        slices = null;
+        pluginState.clear();
     }
 
     /** Finds an answer in the data as it was at one moment. */
@@ -170,30 +176,38 @@ final class QuerySession implements AutoCloseable {
         sources.clear();
     }
 
-    List<Sources> sources() {
+    public List<Sources> sources() {
         return sources;
     }
 
-    QueryContext query() {
+    public QueryContext query() {
         return query;
     }
 
-    /** Runs queries on the facts of the sources. */
-    FactJobs facts() {
-        return facts;
+    /** Returns the {@link System#nanoTime} at which the sources were opened. */
+    public long openedNanos() {
+        return openedNanos;
     }
 
-    /** Decides what is read of the sources. */
-    Planning planning() {
-        return planning;
+    /** Returns all sources of the tenants: blocks, spans in memory, and partitions of the span log. */
+    public List<SourceSlice> slices() throws InterruptedException {
+        if (slices == null) {
+            slices = new SessionSplitContext(this).listSources(0);
+        }
+        return slices;
     }
 
-    /** See {@link DiagnosisQueries#duplicatesWarning}. */
+    /** Returns a plugin's object of a type, which is kept until the query opens new sources. */
+    public <T> T pluginState(Class<T> type, Supplier<T> create) {
+        return type.cast(pluginState.computeIfAbsent(type, _ -> create.get()));
+    }
+
+    /** See {@link Subqueries#duplicatesWarning}. */
     Optional<String> duplicatesWarning(Bounds times) throws InterruptedException {
         return DuplicateSources.warning(DuplicateSources.find(this, times));
     }
 
-    ResultCache cache() {
+    public ResultCache cache() {
         return services.cache;
     }
 
@@ -211,13 +225,16 @@ final class QuerySession implements AutoCloseable {
         return sources.stream().flatMap(each -> each.recent().stream()).toList();
     }
 
-    BlockSelector selector() {
+    public BlockSelector selector() {
         return new BlockSelector(services.indexes, indexJobs);
     }
 
-    /** Reads the sums that day files have of the stored blocks of a tenant. */
-    DayFileSums dayFileSums(Sources ofTenant) {
-        return new DayFileSums(services.indexes, indexJobs, ofTenant.tenant(), ofTenant.blocks());
+    public IndexStore indexes() {
+        return services.indexes;
+    }
+
+    public IndexJobs indexJobs() {
+        return indexJobs;
     }
 
     /** The stored blocks in the window of a task, without what indexes exclude. */
@@ -269,12 +286,17 @@ final class QuerySession implements AutoCloseable {
 
     private static boolean counts(Task<?> task) {
         return switch (task) {
-            case SeriesTask _, FactTask _, JoinTask _ -> true;
+            case SeriesTask _, PluginTask<?> _ -> true;
             case Task.OfTables<?> _, Task.OfTraces<?> _, Task.OfParts<?> _, IndexTask<?> _ -> false;
         };
     }
 
     /** Runs as many jobs at a time as is configured for the kind of their task. */
+    public void run(Task<?> task, List<PlannedJob> jobs, Merger merger) throws InterruptedException {
+        run(task, jobs, merger, _ -> {});
+    }
+
+    /** Runs jobs in the same way, and calls {@code progressed} as {@link QueryRun#await} does. */
     void run(Task<?> task, List<PlannedJob> jobs, Merger merger, Consumer<QueryRun> progressed)
             throws InterruptedException {
         int concurrency =
@@ -309,7 +331,7 @@ final class QuerySession implements AutoCloseable {
     }
 
     /** Runs jobs that ask for traces by their ids, or that prepare or complete a search. */
-    void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
+    public void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
         if (jobs.isEmpty()) {
             return;
         }

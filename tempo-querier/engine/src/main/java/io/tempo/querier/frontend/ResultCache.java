@@ -166,10 +166,10 @@ public final class ResultCache {
     }
 
     /** The sum of the results of one task on several blocks. */
-    record Sum(List<BlockIdentity> blocks, CachedResult result) {}
+    public record Sum(List<BlockIdentity> blocks, CachedResult result) {}
 
     /** A sum that has only blocks of a set, if one is known. */
-    Optional<Sum> sumAmong(TenantId tenant, TaskKey query, Set<BlockIdentity> wanted) {
+    public Optional<Sum> sumAmong(TenantId tenant, TaskKey query, Set<BlockIdentity> wanted) {
         Optional<Sum> found =
                 wanted.stream()
                         .map(first -> entries.asMap().get(new Key(tenant, query, first, 0)))
@@ -182,7 +182,7 @@ public final class ResultCache {
     }
 
     /** Keeps a sum while all its blocks are live, in place of one with the same first block. */
-    void putSum(TenantId tenant, TaskKey query, List<BlockMeta> summed, CachedResult sum) {
+    public void putSum(TenantId tenant, TaskKey query, List<BlockMeta> summed, CachedResult sum) {
         Data data = new Data(identities(summed), 0, 0);
         put(new Key(tenant, query, data.blocks.getFirst(), 0), data, sum);
     }
@@ -230,8 +230,8 @@ public final class ResultCache {
                     Optional.of(scan.task())
                             .filter(Task.OfTables::isCacheable)
                             .map(Task.OfTables::key);
-            case Job.Facts facts -> Optional.of(facts.task().key());
-            case Job.Join join -> Optional.of(join.task().key());
+            case Job.PluginScan scan -> Optional.of(scan.task().key());
+            case Job.PluginJoin join -> Optional.of(join.task().key());
             case Job.FindSplit find -> Optional.of(TaskKey.of(find.task()));
             case Job.Index _, Job.Recent _, Job.Lookup _ -> Optional.empty();
         };

@@ -23,9 +23,9 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.plan.JoinStrategy;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.ScanSample;
+import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.TraceQlPlan;
+import io.tempo.querier.plan.WeightedScans;
 import io.tempo.querier.sources.Sources;
 
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class SeriesMerger implements Merger {
     /** What the series of earlier slices of the groups take. */
     private long keptBytes;
 
-    private Optional<ScanSample> sample = Optional.empty();
+    private Optional<WeightedScans> sample = Optional.empty();
     private final List<String> warningsOfSample = new ArrayList<>();
 
     /** The blocks whose rollups have split traces that this query cannot subtract. */
@@ -195,16 +195,15 @@ final class SeriesMerger implements Merger {
         List<Sources> duplicates =
                 task.needsWholeTraces() ? List.of() : DuplicateSources.find(session, times);
         boolean knewOfRecent = DuplicateSources.areRecentMarked(session);
-        TraceQlPlan plan =
-                session.planning()
-                        .decide(
-                                ReadBudget.DEFAULT,
-                                planner -> planner.metrics(task, scans, !duplicates.isEmpty()));
+        sample =
+                task.scanLimit().isPresent()
+                        ? SamplerPlugin.INSTANCE
+                                .get()
+                                .sample(session, scans, task.plan(), task.scanLimit().get())
+                        : Optional.empty();
+        sample.flatMap(WeightedScans::warning).ifPresent(warningsOfSample::add);
+        TraceQlPlan plan = ReadPlanner.DEFAULT.metrics(task, scans, sample, !duplicates.isEmpty());
         List<PlannedJob> jobs = plan.scans();
-        if (plan.coverage() instanceof ScanSample drawn) {
-            sample = Optional.of(drawn);
-            drawn.warning().ifPresent(warningsOfSample::add);
-        }
         if (plan.join() != JoinStrategy.Simple.NONE) {
             List<Sources> joined =
                     plan.join() == JoinStrategy.Simple.DUPLICATES ? duplicates : session.sources();
@@ -242,7 +241,9 @@ final class SeriesMerger implements Merger {
             return;
         }
         // Only the results tell whether compare() has sampled.
-        session.planning().report(all.hasSampledSides() ? plan.withSampledSpans() : plan);
+        session.query()
+                .explanation()
+                .planned(all.hasSampledSides() ? plan.withSampledSpans() : plan);
     }
 
     /** The series of the traces that some jobs have. */

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  * Reads index files for one job, in parallel. A read that fails or takes too long returns no
  * result, and the query scans the blocks instead. Not thread-safe.
  */
-final class IndexReads implements AutoCloseable {
+public final class IndexReads implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(IndexReads.class);
     private static final int CONCURRENT_READS = 64;
@@ -41,7 +41,7 @@ final class IndexReads implements AutoCloseable {
 
     /** Work on one item that may read from the store. It may outlast the query. */
     @FunctionalInterface
-    interface Read<T, R> {
+    public interface Read<T, R> {
         R apply(T item) throws IOException;
     }
 
@@ -85,7 +85,8 @@ final class IndexReads implements AutoCloseable {
     }
 
     /** The result for each item, in their order. */
-    <T, R> List<Optional<R>> each(List<T> items, Read<T, R> read) throws InterruptedException {
+    public <T, R> List<Optional<R>> each(List<T> items, Read<T, R> read)
+            throws InterruptedException {
         int count = items.size();
         AtomicReferenceArray<R> results = new AtomicReferenceArray<>(count);
         AtomicInteger next = new AtomicInteger();

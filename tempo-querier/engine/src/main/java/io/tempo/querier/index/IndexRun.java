@@ -63,9 +63,10 @@ public final class IndexRun {
             Answer answer =
                     switch (job.task()) {
                         case IndexTask.Select select -> run.select(select);
-                        case IndexTask.Sum sum ->
-                                new SummedFactsReader(indexes, reads, sum, scope.blocks())
-                                        .read(found::force);
+                        case IndexTask.OfPlugin<?> task ->
+                                IndexPlugin.INSTANCE
+                                        .get()
+                                        .read(task, scope.blocks(), indexes, reads, found::force);
                     };
             return new JobResult(answer, JobWork.NONE);
         } catch (InterruptedException e) {

@@ -3,8 +3,6 @@ package io.tempo.querier.job;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.facts.SummedFacts;
-import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.HashRange;
@@ -14,10 +12,7 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.querier.facts.FactResult;
-import io.tempo.querier.facts.JoinResult;
 
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,22 +74,8 @@ public sealed interface Answer {
         }
     }
 
-    /** What the diagnosis has asked of rows. */
-    record Rows(FactResult rows) implements Answer {
-        @Override
-        public long memoryBytes() {
-            return rows.memoryBytes();
-        }
-    }
-
-    /** What a join of the diagnosis has found. */
-    record Joined(JoinResult result) implements Answer {
-
-        @Override
-        public long memoryBytes() {
-            return result.memoryBytes();
-        }
-    }
+    /** The answer to a task that a {@link QueryPlugin} defines. */
+    non-sealed interface OfPlugin extends Answer {}
 
     /**
      * What indexes say about the blocks of a job.
@@ -108,20 +89,6 @@ public sealed interface Answer {
         @Override
         public long memoryBytes() {
             return (long) BlockChoice.BYTES * choices.size() + found.map(Answer::memoryBytes).orElse(0L);
-        }
-    }
-
-    /**
-     * Sums of day files.
-     *
-     * @param terms have the type of the section's pages, and must not be modified
-     * @param blocks the positions in the job's scope of the blocks that the terms include
-     */
-    record Sums(SummedFacts<?> section, List<? extends Cacheable> terms, BitSet blocks) implements Answer {
-
-        @Override
-        public long memoryBytes() {
-            return terms.stream().mapToLong(Cacheable::memoryBytes).sum();
         }
     }
 

@@ -21,12 +21,6 @@ public sealed interface IndexTask<A extends Answer> extends Task<A> {
     record Select(IndexQuery query, List<IndexEntry> files)
             implements IndexTask<Answer.Selection> {}
 
-    /**
-     * Adds up the sums of day files. A sum counts only if all its blocks are in the job's scope.
-     *
-     * @param files the day files, in the order in which they are preferred where they overlap
-     * @param wanted only sums that include one of this many first blocks are read
-     */
-    record Sum(SumsQuery<?> query, List<IndexEntry> files, int wanted)
-            implements IndexTask<Answer.Sums> {}
+    /** An index task that a {@link QueryPlugin} defines. */
+    non-sealed interface OfPlugin<A extends Answer> extends IndexTask<A> {}
 }

@@ -30,11 +30,11 @@ public sealed interface Job {
         }
     }
 
-    /** Runs a query of the diagnosis on the facts of one source. */
-    record Facts(TenantId tenant, FactTask task, Scope.Source scope) implements Job {}
+    /** Runs a plugin's task on one source. */
+    record PluginScan(TenantId tenant, PluginTask.Scan<?> task, Scope.Source scope) implements Job {}
 
-    /** Joins the facts of split traces. */
-    record Join(TenantId tenant, JoinTask task, Scope.Shares scope) implements Job {}
+    /** Runs a plugin's task that joins split traces. */
+    record PluginJoin(TenantId tenant, PluginTask.Join<?> task, Scope.Shares scope) implements Job {}
 
     /** Reads index files. */
     record Index(TenantId tenant, IndexTask<?> task, Scope.Places scope) implements Job {}
@@ -52,8 +52,8 @@ public sealed interface Job {
     default Job withPartitions(UnaryOperator<Scope.Partitions> change) {
         return switch (this) {
             case Scan job -> new Scan(job.tenant, job.task, job.scope.withPartitions(change), job.subset);
-            case Facts job -> new Facts(job.tenant, job.task, job.scope.withPartitions(change));
-            case Join job -> new Join(job.tenant, job.task, job.scope.withPartitions(change));
+            case PluginScan job -> new PluginScan(job.tenant, job.task, job.scope.withPartitions(change));
+            case PluginJoin job -> new PluginJoin(job.tenant, job.task, job.scope.withPartitions(change));
             case FindSplit job -> new FindSplit(job.tenant, job.task, job.scope.withPartitions(change));
             case Recent job -> new Recent(job.tenant, job.task, change.apply(job.scope));
             case Lookup job -> new Lookup(job.tenant, job.task, job.scope.withPartitions(change));
@@ -67,7 +67,7 @@ public sealed interface Job {
      */
     default boolean isScan() {
         return switch (this) {
-            case Scan _, Facts _, Join _, FindSplit _ -> scope().partitionCount() == 0;
+            case Scan _, PluginScan _, PluginJoin _, FindSplit _ -> scope().partitionCount() == 0;
             case Index _, Recent _, Lookup _ -> false;
         };
     }

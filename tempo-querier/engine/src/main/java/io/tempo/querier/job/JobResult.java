@@ -3,7 +3,6 @@ package io.tempo.querier.job;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceIds;
-import io.tempo.querier.facts.FactResult;
 
 import java.util.List;
 import java.util.Optional;
@@ -37,8 +36,7 @@ public record JobResult(
                 switch (job.task()) {
                     case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
                     case Task.OfParts<?> task -> task.nothing();
-                    case FactTask task -> new Answer.Rows(new FactResult.Builder().build());
-                    case JoinTask task -> new Answer.Joined(task.query().begin().finish());
+                    case PluginTask<?> task -> task.emptyAnswer();
                     case IndexTask<?> task -> throw new IllegalArgumentException("an index job reads no recent data");
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace _, Task.ReadTraces _ ->

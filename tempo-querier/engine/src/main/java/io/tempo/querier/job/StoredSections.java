@@ -71,7 +71,7 @@ public final class StoredSections {
      * @param attempts how many there were
      */
     public static Optional<Job> nextAttempt(Job job, Job sent, int attempts, JobResult result) {
-        if (job instanceof Job.Join) {
+        if (job instanceof Job.PluginJoin) {
             Job named =
                     attempts == 1 ? job.withPartitions(scope -> withAllNames(scope, result)) : job;
             return Optional.of(named).filter(other -> !other.equals(job));

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * @param <A> the type of its answer
  */
 public sealed interface Task<A extends Answer>
-        permits Task.OfTables, Task.OfTraces, Task.OfParts, FactTask, JoinTask, IndexTask {
+        permits Task.OfTables, Task.OfTraces, Task.OfParts, PluginTask, IndexTask {
 
     /** The answer in the result of a job with this task. */
     // A job's result has the answer of its own task.

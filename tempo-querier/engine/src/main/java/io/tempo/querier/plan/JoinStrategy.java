@@ -1,7 +1,7 @@
 package io.tempo.querier.plan;
 
 /** How the fragments of split traces are joined. Immutable. */
-public sealed interface JoinStrategy permits JoinStrategy.Simple, JoinGroups {
+public interface JoinStrategy {
 
     /** The strategies that need no parameters. */
     enum Simple implements JoinStrategy {

@@ -1,7 +1,7 @@
 package io.tempo.querier.plan;
 
-/** What a query reads, as the {@link ReadPlanner} has decided. Immutable. */
-public sealed interface ReadPlan permits TraceQlPlan, FactPlan {
+/** What a query reads, as the {@link ReadPlanner} or a plugin's planner has decided. Immutable. */
+public interface ReadPlan {
 
     /** Returns how much of the data is read. */
     Coverage coverage();

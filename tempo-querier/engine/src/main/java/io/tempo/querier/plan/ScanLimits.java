@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * Chooses which scans run if a search or a tag query exceeds its limit. The results of these scans
- * are not scaled up, unlike those of a {@link ScanSample}. Recent data is always scanned.
+ * are not scaled up, unlike those of {@link WeightedScans}. Recent data is always scanned.
  */
 final class ScanLimits {
 
@@ -73,8 +73,8 @@ final class ScanLimits {
     private static int fitting(List<PlannedJob> stored, long maxTraces) {
         int count = 0;
         double traces = 0;
-        while (count < Math.min(stored.size(), ReadBudget.MAX_SCANS) && traces < maxTraces) {
-            traces += ScanSample.tracesOf(stored.get(count++));
+        while (count < Math.min(stored.size(), ReadPlanner.MAX_SCANS) && traces < maxTraces) {
+            traces += ScanSizes.tracesOf(stored.get(count++));
         }
         return count;
     }

@@ -1,6 +1,5 @@
 /**
  * Decides what a query reads: which sources, how much of them, and how split traces are joined.
- * Start with {@link io.tempo.querier.plan.ReadPlanner}; {@link io.tempo.querier.plan.ReadBudget}
- * has its thresholds. Nothing here runs a job.
+ * Start with {@link io.tempo.querier.plan.ReadPlanner}. Nothing here runs a job.
  */
 package io.tempo.querier.plan;

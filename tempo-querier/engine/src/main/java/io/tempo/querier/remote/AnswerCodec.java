@@ -24,11 +24,7 @@ import io.tempo.core.search.TypedValue;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.querier.facts.FactQuery;
-import io.tempo.querier.facts.FactResultCodec;
-import io.tempo.querier.facts.JoinCodec;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
@@ -39,7 +35,6 @@ import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceLocation;
 import io.tempo.querier.job.TraceOutline;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -54,15 +49,15 @@ final class AnswerCodec {
 
     /** A result as message, its job's id not set. */
     static JobDone.Builder encode(JobResult result, Job job) {
-        return encode(result, job.task() instanceof FactTask rows ? Optional.of(rows.query()) : Optional.empty());
+        return encode(result, Optional.of(job));
     }
 
-    /** Likewise, for any result but that of a query on rows, whose message depends on the query. */
+    /** Encodes a result without its job, which only the answer of a plugin needs. */
     static JobDone.Builder encode(JobResult result) {
         return encode(result, Optional.empty());
     }
 
-    private static JobDone.Builder encode(JobResult result, Optional<FactQuery> query) {
+    private static JobDone.Builder encode(JobResult result, Optional<Job> job) {
         JobWork work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
@@ -90,10 +85,8 @@ final class AnswerCodec {
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().baseBytes()))
                             .setFloatBuckets(ByteString.copyFrom(series.series().floatBucketBytes()));
-            case Answer.Rows rows -> done.setRowsResult(FactResultCodec.encode(query.orElseThrow(), rows.rows()));
-            case Answer.Joined joined -> done.setJoinResult(JoinCodec.encode(joined.result()));
+            case Answer.OfPlugin answer -> CodecPlugin.INSTANCE.get().encode(answer, job.orElseThrow(), done);
             case Answer.Selection selection -> done.setSelection(IndexAnswerCodec.encode(selection));
-            case Answer.Sums sums -> done.setSums(IndexAnswerCodec.encode(sums));
             case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
@@ -228,10 +221,8 @@ final class AnswerCodec {
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().concat(done.getFloatBuckets()).toByteArray()));
             }
-            case ROWS_RESULT -> rows(done);
-            case JOIN_RESULT -> joined(done);
+            case ROWS_RESULT, JOIN_RESULT, SUMS -> CodecPlugin.INSTANCE.get().decodeAnswer(done, job);
             case SELECTION -> IndexAnswerCodec.decode(done.getSelection(), job);
-            case SUMS -> IndexAnswerCodec.decode(done.getSums(), job);
             case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());
@@ -243,22 +234,6 @@ final class AnswerCodec {
             }
             case ANSWER_NOT_SET -> throw new IllegalArgumentException("a result without an answer");
         };
-    }
-
-    private static Answer.Rows rows(JobDone done) {
-        try {
-            return new Answer.Rows(FactResultCodec.decode(done.getRowsResult()));
-        } catch (IOException e) {
-            throw new IllegalArgumentException("rows that cannot be read: " + e.getMessage(), e);
-        }
-    }
-
-    private static Answer.Joined joined(JobDone done) {
-        try {
-            return new Answer.Joined(JoinCodec.decode(done.getJoinResult()));
-        } catch (IOException e) {
-            throw new IllegalArgumentException("a join that cannot be read: " + e.getMessage(), e);
-        }
     }
 
     private static Answer.Places places(PlacesAnswer message) {

@@ -2,11 +2,8 @@ package io.tempo.querier.remote;
 
 import com.google.protobuf.ByteString;
 
-import io.tempo.core.facts.SummedFacts;
-import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.SelectionAnswer;
-import io.tempo.core.jobs.SumsAnswer;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.BlockChoice;
 import io.tempo.querier.job.IndexQuery;
@@ -16,7 +13,6 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -127,39 +123,5 @@ final class IndexAnswerCodec {
             choice.stripes = Map.copyOf(stripes);
         }
         return choice;
-    }
-
-    static SumsAnswer encode(Answer.Sums answer) {
-        SumsAnswer.Builder message =
-                SumsAnswer.newBuilder()
-                        .setBlocks(ByteString.copyFrom(answer.blocks().toByteArray()));
-        answer.terms()
-                .forEach(term ->
-                        message.addTerms(ByteString.copyFrom(answer.section().encode(term))));
-        return message.build();
-    }
-
-    /**
-     * Decodes the result of a job.
-     *
-     * @throws IllegalArgumentException if it is damaged or does not fit the job
-     */
-    static Answer.Sums decode(SumsAnswer message, Job job) {
-        BitSet blocks = BitSet.valueOf(message.getBlocks().asReadOnlyByteBuffer());
-        if (!(job.task() instanceof IndexTask.Sum task) || blocks.length() > blocksOf(job)) {
-            throw new IllegalArgumentException(
-                    "the summed counts of an index job do not match the job's blocks");
-        }
-        SummedFacts<?> section = task.query().section();
-        List<Cacheable> terms = new ArrayList<>();
-        try {
-            for (ByteString term : message.getTermsList()) {
-                terms.add(section.decode(term.toByteArray()));
-            }
-        } catch (IOException e) {
-            throw new IllegalArgumentException(
-                    "the summed counts of an index job cannot be decoded: " + e.getMessage(), e);
-        }
-        return new Answer.Sums(section, terms, blocks);
     }
 }

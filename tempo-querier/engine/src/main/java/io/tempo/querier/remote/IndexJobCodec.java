@@ -1,7 +1,5 @@
 package io.tempo.querier.remote;
 
-import io.tempo.core.counts.CountKey;
-import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.jobs.IndexMessage;
@@ -14,12 +12,10 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SeriesTask;
-import io.tempo.querier.job.SumsQuery;
 import io.tempo.querier.job.Task;
 
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Converts the tasks of index jobs to and from protobuf. */
@@ -39,7 +35,8 @@ final class IndexJobCodec {
         }
         return (switch (task) {
                     case IndexTask.Select select -> encode(select.query(), tenant, message);
-                    case IndexTask.Sum sum -> encode(sum.query(), message.setWanted(sum.wanted()));
+                    case IndexTask.OfPlugin<?> other ->
+                            CodecPlugin.INSTANCE.get().encode(other, message);
                 })
                 .build();
     }
@@ -80,35 +77,6 @@ final class IndexJobCodec {
         return new Job.Scan(tenant, task, new Scope.Places(List.of(), List.of()));
     }
 
-    private static IndexMessage.Builder encode(SumsQuery<?> query, IndexMessage.Builder message) {
-        return switch (query) {
-            case SumsQuery.Counts counts ->
-                    message.setCounts(
-                            IndexMessage.Counts.newBuilder()
-                                    .setStored(encode(counts.stored()))
-                                    .setPlan(encode(counts.spec()))
-                                    .setFromSecond(counts.fromSecond())
-                                    .setToSecond(counts.toSecond()));
-            case SumsQuery.Routes routes ->
-                    message.setRoutes(
-                            IndexMessage.Routes.newBuilder()
-                                    .setStepSeconds(routes.stepSeconds())
-                                    .setFromSecond(routes.fromSecond())
-                                    .setToSecond(routes.toSecond())
-                                    .setMaxCells(routes.maxCells()));
-            case SumsQuery.Times _ -> message.setTimes(IndexMessage.Times.getDefaultInstance());
-            case SumsQuery.Errors _ -> message.setErrors(IndexMessage.Errors.getDefaultInstance());
-        };
-    }
-
-    private static IndexMessage.Plan.Builder encode(CountSpec spec) {
-        return IndexMessage.Plan.newBuilder()
-                .setStartSecond(spec.startSecond())
-                .setEndSecond(spec.endSecond())
-                .setStepSeconds(spec.stepSeconds())
-                .addAllKinds(spec.kinds().stream().map(Enum::name).sorted().toList());
-    }
-
     /**
      * Decodes a task.
      *
@@ -117,16 +85,13 @@ final class IndexJobCodec {
     static IndexTask<?> decode(IndexMessage message, TenantId tenant) {
         List<IndexEntry> files =
                 message.getFilesList().stream().map(file -> decode(file, tenant)).toList();
-        int wanted = message.getWanted();
         return switch (message.getQueryCase()) {
             case MATCH -> new IndexTask.Select(decode(message.getMatch()), files);
             case ROLLUPS -> new IndexTask.Select(decode(message.getRollups()), files);
             case TAGS -> new IndexTask.Select(new IndexQuery.Tags(scan(message.getTags())), files);
             case OTHER_TAGS -> new IndexTask.Select(decode(message.getOtherTags(), tenant), files);
-            case COUNTS -> new IndexTask.Sum(decode(message.getCounts()), files, wanted);
-            case ROUTES -> new IndexTask.Sum(decode(message.getRoutes()), files, wanted);
-            case TIMES -> new IndexTask.Sum(new SumsQuery.Times(), files, wanted);
-            case ERRORS -> new IndexTask.Sum(new SumsQuery.Errors(), files, wanted);
+            case COUNTS, ROUTES, TIMES, ERRORS ->
+                    CodecPlugin.INSTANCE.get().decodeTask(message, files);
             case QUERY_NOT_SET ->
                     throw new IllegalArgumentException(
                             "unsupported index query; upgrade this querier");
@@ -177,31 +142,5 @@ final class IndexJobCodec {
             throw new IllegalArgumentException("expected the task of a scan in an index job");
         }
         return task;
-    }
-
-    private static SumsQuery<?> decode(IndexMessage.Counts counts) {
-        return new SumsQuery.Counts(
-                decode(counts.getStored()),
-                decode(counts.getPlan()),
-                counts.getFromSecond(),
-                counts.getToSecond());
-    }
-
-    private static SumsQuery<?> decode(IndexMessage.Routes routes) {
-        return new SumsQuery.Routes(
-                routes.getStepSeconds(),
-                routes.getFromSecond(),
-                routes.getToSecond(),
-                routes.getMaxCells());
-    }
-
-    private static CountSpec decode(IndexMessage.Plan message) {
-        return new CountSpec(
-                message.getStartSecond(),
-                message.getEndSecond(),
-                message.getStepSeconds(),
-                message.getKindsList().stream()
-                        .map(CountKey.Kind::valueOf)
-                        .collect(Collectors.toSet()));
     }
 }

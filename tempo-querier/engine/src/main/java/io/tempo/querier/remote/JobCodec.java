@@ -27,12 +27,9 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.facts.FactQueryCodec;
-import io.tempo.querier.facts.JoinCodec;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -43,7 +40,6 @@ import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -67,8 +63,7 @@ final class JobCodec {
             case SearchTask task -> message.setSearch(search(task));
             case SeriesTask task when task.plan().request().groupSlice() > 0 -> message.setLaterSeries(series(task));
             case SeriesTask task -> message.setSeries(series(task));
-            case FactTask task -> message.setRowsQuery(task.message()).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
-            case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query())).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
+            case PluginTask<?> task -> CodecPlugin.INSTANCE.get().encode(task, message);
             case IndexTask<?> task -> message.setIndex(IndexJobCodec.encode(task, job.tenant()));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
@@ -167,28 +162,6 @@ final class JobCodec {
                 .build();
     }
 
-    /** The time in transit makes this later than the true start, which only asks for more spans. */
-    private static long queryStartNanos(JobMessage job) {
-        return System.nanoTime() - job.getQueryAgeNanos();
-    }
-
-    private static FactTask rows(JobMessage job) {
-        try {
-            return new FactTask(
-                    FactQueryCodec.decode(job.getRowsQuery()), queryStartNanos(job));
-        } catch (IOException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
-    }
-
-    private static JoinTask join(JobMessage job) {
-        try {
-            return new JoinTask(JoinCodec.decode(job.getJoinQuery()), queryStartNanos(job));
-        } catch (IOException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
-    }
-
     private static TagNamesMessage names(TagNamesTask task) {
         TagNamesMessage.Builder names =
                 TagNamesMessage.newBuilder()
@@ -233,8 +206,8 @@ final class JobCodec {
         TenantId tenant = new TenantId(message.getTenant());
         return switch (task) {
             case Task.OfTables<?> scan -> new Job.Scan(tenant, scan, scope, SplitCodec.subset(split));
-            case FactTask facts -> new Job.Facts(tenant, facts, expect(Scope.Source.class, scope));
-            case JoinTask join -> new Job.Join(tenant, join, expect(Scope.Shares.class, scope));
+            case PluginTask.Scan<?> scan -> new Job.PluginScan(tenant, scan, expect(Scope.Source.class, scope));
+            case PluginTask.Join<?> join -> new Job.PluginJoin(tenant, join, expect(Scope.Shares.class, scope));
             case IndexTask<?> index -> new Job.Index(tenant, index, expect(Scope.Places.class, scope));
             case Task.FindSplit find -> new Job.FindSplit(tenant, find, expect(Scope.Shares.class, scope));
             case Task.OfRecent<?> recent -> new Job.Recent(tenant, recent, expect(Scope.Partitions.class, scope));
@@ -255,8 +228,7 @@ final class JobCodec {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
             case LATER_SERIES -> series(message.getLaterSeries());
-            case ROWS_QUERY -> rows(message);
-            case JOIN_QUERY -> join(message);
+            case ROWS_QUERY, JOIN_QUERY -> CodecPlugin.INSTANCE.get().decodeTask(message);
             case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
             case NAMES -> names(message.getNames());
             case VALUES -> values(message.getValues());

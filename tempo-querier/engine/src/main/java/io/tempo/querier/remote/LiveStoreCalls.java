@@ -7,12 +7,11 @@ import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.server.GrpcChannels;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
@@ -144,7 +143,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _, FactTask _, JoinTask _, IndexTask<?> _ ->
+            case Task.OfTables<?> _, Task.OfParts<?> _, PluginTask<?> _, IndexTask<?> _ ->
                     client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };

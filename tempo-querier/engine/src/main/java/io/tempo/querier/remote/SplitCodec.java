@@ -11,10 +11,9 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
@@ -50,11 +49,7 @@ final class SplitCodec {
                             .setHashRange(list.idsIn().map(HashRange::toText).orElse(""))
                             .setWithRanges(list.withRanges());
             case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
-            case Task.OfTables<?> _,
-                    Task.OfTraces<?> _,
-                    FactTask _,
-                    JoinTask _,
-                    IndexTask<?> _ -> {}
+            case Task.OfTables<?> _, Task.OfTraces<?> _, PluginTask<?> _, IndexTask<?> _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
             for (SourceSlice share : all.shares()) {

@@ -9,7 +9,7 @@ import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.ReadPlanner;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +39,7 @@ final class RedundantBlocks {
     /** By a block and its originals. Entries expire, so that a failed comparison is repeated. */
     private final Cache<List<BlockIdentity>, Boolean> results =
             Caffeine.newBuilder()
-                    .maximumSize(50 * ReadBudget.DUPLICATE_BLOCKS)
+                    .maximumSize(50 * ReadPlanner.DUPLICATE_BLOCKS)
                     .expireAfterWrite(Duration.ofHours(1))
                     .build();
 
@@ -50,8 +50,8 @@ final class RedundantBlocks {
     /** The ids of the live blocks that are known to be redundant. */
     Set<UUID> among(TenantBlocks blocks) throws InterruptedException {
         Set<UUID> redundant = new HashSet<>();
-        long bytesLeft = ReadBudget.DUPLICATE_BYTES;
-        int blocksLeft = ReadBudget.DUPLICATE_BLOCKS;
+        long bytesLeft = ReadPlanner.DUPLICATE_BYTES;
+        int blocksLeft = ReadPlanner.DUPLICATE_BLOCKS;
         for (PossibleDuplicate candidate : blocks.possibleDuplicates()) {
             if (candidate.block().hasPossibleDuplicates()) {
                 continue; // Replicas repeat only a few requests of a block.

@@ -28,7 +28,6 @@ import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.plan.ReadPlanner;
-import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.SourceOpener;
 import io.tempo.querier.sources.Sources;
@@ -320,12 +319,12 @@ final class GroupedQueriesTest {
         kit.indexInGroups(GROUP, ROOMY);
         long stored = kit.live.stream().mapToLong(BlockMeta::size).sum();
         try (IndexKit.Server server = kit.server()) {
-            var all = values(server, "span.pod", 0, true, TestBudgets.forTags(stored));
+            var all = values(server, "span.pod", 0, true, new ReadPlanner(stored));
             assertThat(all.found().sorted()).hasSize(12 * 2400);
             assertThat(all.work().caveats().missing()).isEmpty();
             assertThat(all.work().completedJobs()).isEqualTo(all.work().jobs());
 
-            var some = values(server, "span.pod", 0, true, TestBudgets.forTags(stored / 4));
+            var some = values(server, "span.pod", 0, true, new ReadPlanner(stored / 4));
             assertThat(some.found().texts()).contains("pod-11-0").hasSizeBetween(2400, 6 * 2400);
             assertThat(some.work().caveats().missing())
                     .singleElement()
@@ -333,11 +332,11 @@ final class GroupedQueriesTest {
                     .contains("sample");
             assertThat(some.work().completedJobs()).isLessThan(some.work().jobs());
 
-            var limited = values(server, "span.pod", 200, true, TestBudgets.forTags(stored / 4));
+            var limited = values(server, "span.pod", 200, true, new ReadPlanner(stored / 4));
             assertThat(limited.found().sorted()).hasSize(200);
             assertThat(limited.work().caveats().missing()).as("the limit has cut it").isEmpty();
 
-            var listed = values(server, "name", 0, true, TestBudgets.forTags(1));
+            var listed = values(server, "name", 0, true, new ReadPlanner(1));
             assertThat(listed.found().sorted()).hasSize(4);
             assertThat(listed.work().caveats().missing()).isEmpty();
         }

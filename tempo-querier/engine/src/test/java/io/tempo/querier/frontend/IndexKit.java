@@ -95,14 +95,23 @@ public final class IndexKit {
             frontend =
                     new QueryFrontend(
                             new QueryFrontend.Stores(
-                                    recent, list, new IndexStore(own, 32 << 20, List.of(new FactsPart())), Duration.ZERO),
+                                    recent,
+                                    list,
+                                    new IndexStore(own, 32 << 20, List.of(new FactsPart())),
+                                    Duration.ZERO),
                             results,
                             queue,
                             CONFIG,
                             memory,
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20, List.of(new FactsPart())), false);
+            querier =
+                    new Querier(
+                            own,
+                            liveStores,
+                            scans,
+                            new IndexStore(own, 32 << 20, List.of(new FactsPart())),
+                            false);
             workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
         }
 
@@ -151,15 +160,15 @@ public final class IndexKit {
     }
 
     /** Answers a request of the diagnosis with a server of its own. */
-    public <T> T diagnose(DiagnosisQueries.Answering<T> answering) throws InterruptedException {
+    public <T> T diagnose(Subqueries.Answering<T> answering) throws InterruptedException {
         return diagnose(1 << 30, answering);
     }
 
     /** As the other {@code diagnose}, with a limit on the memory of the answer. */
-    public <T> T diagnose(long answerBytes, DiagnosisQueries.Answering<T> answering)
+    public <T> T diagnose(long answerBytes, Subqueries.Answering<T> answering)
             throws InterruptedException {
         try (Server server = new Server(answerBytes)) {
-            return server.frontend.diagnose(FrontendKit.query(), answering);
+            return server.frontend.withSubqueries(FrontendKit.query(), answering);
         }
     }
 

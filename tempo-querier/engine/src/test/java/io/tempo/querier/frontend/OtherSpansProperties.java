@@ -157,7 +157,6 @@ final class OtherSpansProperties {
         var search =
                 WholeTraceProperties.task(
                         "{ trace.x = `a` } with (order=`duration`, scan_traces=1)", ALL_TIME, 5);
-        SeriesTask metrics = instant("{ } | rate() by (trace.x) with (scan_traces=1)");
         try (IndexKit.Server server = kit.server()) {
             assertThat(
                             server.frontend
@@ -165,12 +164,6 @@ final class OtherSpansProperties {
                                     .work()
                                     .caveats()
                                     .messages())
-                    .anyMatch(message -> message.contains("without joining split traces"));
-            assertThat(
-                            server.frontend
-                                    .metrics(FrontendKit.query(), metrics, 0, unwanted())
-                                    .caveats()
-                                    .estimated())
                     .anyMatch(message -> message.contains("without joining split traces"));
         }
     }

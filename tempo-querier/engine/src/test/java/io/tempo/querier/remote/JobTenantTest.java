@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.jobs.BlockMetaMessage;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.model.TenantId;
+import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.IndexTask;
-import io.tempo.querier.job.SumsQuery;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +28,12 @@ final class JobTenantTest {
     private static final UUID BLOCK = new UUID(1, 2);
 
     private static IndexTask<?> sentAndReceived(IndexEntry file) {
-        IndexTask<?> task = new IndexTask.Sum(new SumsQuery.Times(), List.of(file), 1);
+        IndexTask<?> task =
+                new IndexTask.Select(
+                        new IndexQuery.Match(
+                                new IndexSearch.Window(0, 1, IndexSearch.Overlap.TRACES),
+                                IndexPredicate.ALWAYS),
+                        List.of(file));
         return IndexJobCodec.decode(IndexJobCodec.encode(task, TENANT), TENANT);
     }
 

@@ -152,7 +152,10 @@ class IndexingTest {
         Eventually.passes(
                 "the block has an index",
                 () ->
-                        assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).catalog(TENANT).entries())
+                        assertThat(
+                                        new IndexStore(store, 1 << 20, List.of(new FactsPart()))
+                                                .catalog(TENANT)
+                                                .entries())
                                 .isNotEmpty());
         try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
             AtomicInteger shift = new AtomicInteger();
@@ -370,7 +373,10 @@ class IndexingTest {
         Eventually.passes(
                 "the catalog names three indexes and a day file",
                 () ->
-                        assertThat(new IndexStore(store, 1 << 20, List.of(new FactsPart())).catalog(TENANT).entries())
+                        assertThat(
+                                        new IndexStore(store, 1 << 20, List.of(new FactsPart()))
+                                                .catalog(TENANT)
+                                                .entries())
                                 .hasSize(4));
     }
 

@@ -24,14 +24,14 @@ import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.job.FactTask;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.queue.LocalWorkers;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,7 +87,7 @@ class RecentFactsTest implements RecentPartitions, JobRunner {
                 jobs = 0;
 
                 RequestReport report =
-                        kit.frontend.diagnose(
+                        kit.frontend.withSubqueries(
                                 FrontendKit.query(),
                                 queries -> {
                                     DiagnosisSession session =

@@ -6,12 +6,12 @@ import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +41,7 @@ final class IncidentSearch implements IncidentAlerts.Search {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         Caller caller = new Caller(List.of(tenant), () -> false, answered);
         try {
-            return frontend.diagnose(
+            return frontend.withSubqueries(
                     new QueryContext(caller, Operation.SEARCH, "{ }", TIMEOUT, Explanation.NONE),
                     queries ->
                             poll(

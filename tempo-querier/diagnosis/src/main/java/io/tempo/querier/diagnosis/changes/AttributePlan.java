@@ -5,8 +5,8 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.SampleLimit;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -11,7 +11,7 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Calls;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Counted;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Group;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

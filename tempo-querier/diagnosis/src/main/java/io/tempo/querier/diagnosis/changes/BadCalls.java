@@ -15,7 +15,7 @@ import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ListMatchingTraces;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.List;

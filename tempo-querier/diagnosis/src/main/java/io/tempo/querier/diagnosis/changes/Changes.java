@@ -23,8 +23,8 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.diagnosis.traces.ServiceNames;
 import io.tempo.querier.facts.ReportNumbers;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.SampleLimit;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Collection;

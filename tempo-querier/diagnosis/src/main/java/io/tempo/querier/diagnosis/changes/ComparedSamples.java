@@ -9,7 +9,7 @@ import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.StratumSizes;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.Comparator;
 import java.util.List;

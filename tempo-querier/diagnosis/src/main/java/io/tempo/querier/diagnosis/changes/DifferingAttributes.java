@@ -8,7 +8,7 @@ import io.tempo.querier.diagnosis.errors.ExamplePaths;
 import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.List;
 import java.util.Objects;

@@ -7,7 +7,7 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FindSpanIds;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.frontend.Subqueries;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.HashMap;
@@ -34,7 +34,7 @@ final class ExampleSpans {
         if (unknown.isEmpty()) {
             return;
         }
-        DiagnosisQueries queries = filteredTraces.session().queries();
+        Subqueries queries = filteredTraces.session().queries();
         Set<SourceId> sources =
                 queries
                         .sourcesOf(
@@ -45,7 +45,9 @@ final class ExampleSpans {
                         .map(SourceSlice::id)
                         .collect(Collectors.toSet());
         ReadWindow window = filteredTraces.selectedTraces().window();
-        queries.facts()
+        filteredTraces
+                .session()
+                .facts()
                 .ask(
                         new FindSpanIds(
                                 window,

@@ -20,8 +20,8 @@ import io.tempo.querier.diagnosis.changes.AttributePlan.Group;
 import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.frontend.DiagnosisQueries.Located;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.frontend.Subqueries.Located;
 
 import java.util.ArrayList;
 import java.util.HashMap;

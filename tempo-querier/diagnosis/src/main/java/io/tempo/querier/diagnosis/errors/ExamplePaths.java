@@ -20,8 +20,8 @@ import io.tempo.core.traceql.Scope;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Arrays;

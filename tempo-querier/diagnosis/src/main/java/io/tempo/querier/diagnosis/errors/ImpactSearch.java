@@ -9,7 +9,7 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ErrorTally;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -16,10 +16,10 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.facts.plan.IncidentLimits;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.SampleLimit;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.plan.IncidentLimits;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.SampleLimit;
 
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -8,7 +8,7 @@ import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.SlowestSeries;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 /**
  * Finds incidents: times in which requests failed or were slow, or a service was silent. They are
- * found in the {@linkplain io.tempo.core.facts.RouteSeries time series of routes} for each
- * service. The time steps of these series are aligned to the clock, so incidents do not depend on
- * the queried range.
+ * found in the {@linkplain io.tempo.core.facts.RouteSeries time series of routes} for each service.
+ * The time steps of these series are aligned to the clock, so incidents do not depend on the
+ * queried range.
  *
  * <ol>
  *   <li>{@code AnomalyDetector} and {@code SilenceDetector} find the anomalies, in which a series

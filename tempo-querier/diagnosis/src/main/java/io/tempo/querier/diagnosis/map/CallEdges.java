@@ -13,7 +13,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
 import io.tempo.querier.facts.Count;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -15,7 +15,7 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -8,8 +8,8 @@ import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Comparator;
 import java.util.LinkedHashSet;

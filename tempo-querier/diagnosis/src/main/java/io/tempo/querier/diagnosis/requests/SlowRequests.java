@@ -22,12 +22,12 @@ import io.tempo.querier.facts.FindSpanIds;
 import io.tempo.querier.facts.ListSlowRequests;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
 
 import java.util.ArrayList;
 import java.util.Comparator;

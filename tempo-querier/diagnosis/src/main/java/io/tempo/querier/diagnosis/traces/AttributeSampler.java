@@ -18,13 +18,13 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.SelectSplitTraces;
 import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.frontend.Subqueries.Located;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Collection;

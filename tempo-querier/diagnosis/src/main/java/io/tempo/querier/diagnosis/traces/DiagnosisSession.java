@@ -14,22 +14,22 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.frontend.DiagnosisQueries;
-import io.tempo.querier.frontend.DiagnosisQueries.Located;
-import io.tempo.querier.frontend.FactJobs;
+import io.tempo.querier.facts.frontend.FactJobs;
+import io.tempo.querier.facts.frontend.Planning;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.FactPlanner;
+import io.tempo.querier.facts.plan.MissingStatistics;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.frontend.Planning;
+import io.tempo.querier.frontend.Subqueries;
+import io.tempo.querier.frontend.Subqueries.Located;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.JoinStrategy;
-import io.tempo.querier.plan.MissingStatistics;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.ReadPlanner;
 
 import java.time.Instant;
 import java.util.Collection;
@@ -58,7 +58,7 @@ public final class DiagnosisSession {
     /** The bytes that one match without spans takes in a search result, rounded up. */
     private static final long POSITION_BYTES = 500;
 
-    private final DiagnosisQueries queries;
+    private final Subqueries queries;
     private final Instant now;
     private final ReadBudget budget;
     private final boolean sharesJoins;
@@ -78,7 +78,7 @@ public final class DiagnosisSession {
      *     have arrived since
      */
     public DiagnosisSession(
-            DiagnosisQueries queries, Instant now, ReadBudget budget, boolean sharesJoins) {
+            Subqueries queries, Instant now, ReadBudget budget, boolean sharesJoins) {
         this.queries = queries;
         this.now = now;
         this.budget = budget;
@@ -115,7 +115,7 @@ public final class DiagnosisSession {
     }
 
     /** Returns the interface through which this session runs its queries. */
-    public DiagnosisQueries queries() {
+    public Subqueries queries() {
         return queries;
     }
 
@@ -126,11 +126,11 @@ public final class DiagnosisSession {
 
     /** Returns the runner of this session's queries on facts. */
     public FactJobs facts() {
-        return queries.facts();
+        return new FactJobs(queries.session());
     }
 
     Planning planning() {
-        return queries.planning();
+        return Planning.of(queries.session());
     }
 
     /** Makes a plan, and returns its reader. An earlier reader of the same traces is reused. */
@@ -149,7 +149,7 @@ public final class DiagnosisSession {
     /** A call of the planner, with all sources of the tenants. It must have no side effects. */
     @FunctionalInterface
     public interface Decision<T> {
-        T of(ReadPlanner planner, List<SourceSlice> all) throws MissingStatistics;
+        T of(FactPlanner planner, List<SourceSlice> all) throws MissingStatistics;
     }
 
     /** Returns a decision of the planner, which {@code explain} does not show. */

@@ -11,13 +11,13 @@ import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.JoinResult;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.TraceCounts;
+import io.tempo.querier.facts.frontend.FactJobs;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.JoinGroups;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.JoinGroups;
 import io.tempo.querier.plan.JoinStrategy;
 
 import java.util.ArrayList;

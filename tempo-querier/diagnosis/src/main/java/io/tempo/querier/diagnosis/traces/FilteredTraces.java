@@ -17,14 +17,14 @@ import io.tempo.querier.facts.ErrorCounts;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.TraceCounts;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.FactPlanner;
+import io.tempo.querier.facts.plan.FactRequest;
+import io.tempo.querier.facts.plan.ReadBudget;
+import io.tempo.querier.facts.plan.SampleLimit;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.FactRequest;
-import io.tempo.querier.plan.ReadBudget;
-import io.tempo.querier.plan.ReadPlanner;
-import io.tempo.querier.plan.SampleLimit;
 
 import java.util.List;
 import java.util.Optional;
@@ -198,7 +198,7 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
         ReadWindow window = selectedTraces().window().during(start, end);
-        long reach = ReadPlanner.marginOf(session.facts().sources(), window);
+        long reach = FactPlanner.marginOf(session.facts().sources(), window);
         FilteredTraces traces = of(session, part, reader, part.countSpec(part.seconds(), kinds));
         traces.selectedTraces = selectedTraces().in(window.reachingAtMost(reach));
         return traces;

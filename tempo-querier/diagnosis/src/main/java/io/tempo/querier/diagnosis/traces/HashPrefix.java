@@ -1,8 +1,8 @@
 package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.model.HashRange;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.List;
 

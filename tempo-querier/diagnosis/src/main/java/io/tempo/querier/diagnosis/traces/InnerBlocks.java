@@ -7,10 +7,10 @@ import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.ReadFragments;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Set;
 import java.util.concurrent.TimeUnit;

@@ -20,12 +20,12 @@ import io.tempo.querier.facts.SelectSplitTraces;
 import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.frontend.Subqueries.Located;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.BitSet;

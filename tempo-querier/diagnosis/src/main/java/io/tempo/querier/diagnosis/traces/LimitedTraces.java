@@ -7,9 +7,9 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.StratumSizes;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.JoinStrategy;
 
 import java.util.List;

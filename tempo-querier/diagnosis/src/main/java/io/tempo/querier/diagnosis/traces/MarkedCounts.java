@@ -8,7 +8,7 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.facts.Count;
 import io.tempo.querier.facts.ErrorTally;
-import io.tempo.querier.plan.BlockSample;
+import io.tempo.querier.facts.plan.BlockSample;
 
 import java.util.Collection;
 import java.util.HashMap;

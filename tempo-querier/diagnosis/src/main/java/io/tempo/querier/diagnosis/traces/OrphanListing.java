@@ -10,13 +10,13 @@ import io.tempo.querier.facts.FindSplitTraces;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.OrphanSelection;
 import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.frontend.FactJobs;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.JoinGroups;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.JoinGroups;
 import io.tempo.querier.plan.JoinStrategy;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Collections;

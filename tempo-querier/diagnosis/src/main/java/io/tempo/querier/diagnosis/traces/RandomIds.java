@@ -1,9 +1,9 @@
 package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.querier.facts.ListOrphans;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
 
 import java.util.Comparator;
 import java.util.List;

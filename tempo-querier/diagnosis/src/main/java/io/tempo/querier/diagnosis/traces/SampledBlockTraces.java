@@ -10,8 +10,8 @@ import io.tempo.core.counts.Expansion;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.SumStoredCounts;
-import io.tempo.querier.plan.BlockSample;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.BlockSample;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.List;
 import java.util.Map;

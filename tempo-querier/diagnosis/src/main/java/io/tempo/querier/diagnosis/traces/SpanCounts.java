@@ -5,7 +5,7 @@ import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.CountCalls;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.join.FragmentJoin;
-import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.facts.plan.FactPlan;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -6,9 +6,9 @@ import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CountTraces;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.DiagnosisQueries.Located;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.frontend.Subqueries.Located;
 
 import java.util.ArrayList;
 import java.util.List;

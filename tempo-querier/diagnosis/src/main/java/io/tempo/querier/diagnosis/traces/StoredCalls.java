@@ -6,11 +6,11 @@ import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountSpans.Shortcut;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.FactPlan;
 
 import java.util.ArrayList;
 import java.util.List;

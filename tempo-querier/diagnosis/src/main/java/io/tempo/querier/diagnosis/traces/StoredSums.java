@@ -13,14 +13,14 @@ import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.SumStoredCounts;
+import io.tempo.querier.facts.frontend.FactJobs;
+import io.tempo.querier.facts.job.SumsQuery;
+import io.tempo.querier.facts.plan.FactPlan;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.job.SumsQuery;
-import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Collections;
 import java.util.List;

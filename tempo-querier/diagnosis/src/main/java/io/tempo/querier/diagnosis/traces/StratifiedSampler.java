@@ -18,12 +18,12 @@ import io.tempo.querier.facts.SamplingRates;
 import io.tempo.querier.facts.SelectSplitTraces;
 import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.CallTreeBuilder;
 import io.tempo.querier.facts.scan.CountedTrace;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -8,8 +8,8 @@ import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.plan.FactPlan;
 
 import java.util.LinkedHashMap;
 import java.util.List;

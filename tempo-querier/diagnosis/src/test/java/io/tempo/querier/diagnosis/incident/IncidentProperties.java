@@ -19,7 +19,7 @@ import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.plan.TestBudgets;
+import io.tempo.querier.facts.plan.TestBudgets;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;

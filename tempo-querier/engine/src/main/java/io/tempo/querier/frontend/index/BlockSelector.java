@@ -29,7 +29,7 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.ReadPlanner;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -156,7 +156,7 @@ public final class BlockSelector {
         if (query.get().withAnyExemplars().isPresent()) {
             List<BlockMeta> left = new ArrayList<>(selection.toAsk());
             left.removeIf(scanned);
-            left.removeIf(spread(left, ReadBudget.EXEMPLAR_BLOCKS)::contains);
+            left.removeIf(spread(left, ReadPlanner.EXEMPLAR_BLOCKS)::contains);
             run(selection, left, new IndexQuery.Rollups(task, true), series);
         }
     }
@@ -181,7 +181,7 @@ public final class BlockSelector {
                         lacking,
                         task instanceof TagNamesTask
                                 ? Integer.MAX_VALUE
-                                : ReadBudget.TAG_VALUE_INDEXES);
+                                : ReadPlanner.TAG_VALUE_INDEXES);
         asked.forEach(block -> selection.choice(block).usedOwnIndex = true);
         run(selection, lacking.stream().filter(asked::contains).toList(), collect, tags);
         run(selection, selection.toAsk(), new IndexQuery.OtherTags(task, known.get()), _ -> {});
@@ -242,7 +242,7 @@ public final class BlockSelector {
         }
     }
 
-    static PlannedJob job(TenantId tenant, IndexTask<?> task, Scope.Places blocks) {
+    public static PlannedJob job(TenantId tenant, IndexTask<?> task, Scope.Places blocks) {
         return PlannedJob.ofAnyTime(new Job.Index(tenant, task, blocks), SOURCE);
     }
 

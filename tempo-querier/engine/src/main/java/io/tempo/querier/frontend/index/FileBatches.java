@@ -13,7 +13,7 @@ import java.util.function.LongToIntFunction;
  * Divides index files among jobs. All files of a job prefer the same querier, so each file is
  * cached by one querier whatever the time range of the query is. Not thread-safe.
  */
-final class FileBatches {
+public final class FileBatches {
 
     /** A job reads its files in parallel, so these limits bound its memory rather than its time. */
     private static final int MAX_DAY_FILES = 16;
@@ -26,9 +26,9 @@ final class FileBatches {
     private final List<Batch> all = new ArrayList<>();
 
     /** The files and blocks of one job. */
-    static final class Batch {
-        final List<IndexEntry> files = new ArrayList<>();
-        final List<BlockMeta> blocks = new ArrayList<>();
+    public static final class Batch {
+        public final List<IndexEntry> files = new ArrayList<>();
+        public final List<BlockMeta> blocks = new ArrayList<>();
         private int dayFiles;
         private int ownIndexes;
 
@@ -39,7 +39,7 @@ final class FileBatches {
         }
     }
 
-    FileBatches(LongToIntFunction preferredQueriers) {
+    public FileBatches(LongToIntFunction preferredQueriers) {
         this.preferredQueriers = preferredQueriers;
     }
 
@@ -48,7 +48,7 @@ final class FileBatches {
      *
      * @param files day files, a block's own index, or none if the querier has to look for that
      */
-    void add(long affinity, List<IndexEntry> files, List<BlockMeta> blocks) {
+    public void add(long affinity, List<IndexEntry> files, List<BlockMeta> blocks) {
         int querier = preferredQueriers.applyAsInt(affinity);
         Batch batch = open.get(querier);
         if (batch == null || batch.isFull()) {
@@ -65,7 +65,7 @@ final class FileBatches {
         }
     }
 
-    List<Batch> all() {
+    public List<Batch> all() {
         return all;
     }
 }

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident.series;
 
 import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
