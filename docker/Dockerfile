@@ -17,7 +17,7 @@ COPY --from=build /src/tempo-app/target/tempo.jar /usr/share/tempo/tempo.jar
 # The start-up cache is made by the JVM that uses it. All targets share it.
 RUN java -jar /usr/share/tempo/tempo.jar train
 # A hardened container has no folder that native libraries could be unpacked into and loaded from.
-RUN java -cp /usr/share/tempo/tempo.jar io.tempo.launcher.ImageLibraries
+RUN java -cp /usr/share/tempo/tempo.jar io.tempo.launcher.ImageNativeLibraries
 # In a checkout it may be for its owner only.
 COPY --chmod=755 docker/entrypoint.sh /usr/local/bin/tempo
 # Where Tempo's image has its program: the health checks of compose files call it.

@@ -20,7 +20,7 @@ if grep -qsxE '[0-9]{1,18}' "$own_group/memory.max" $groups/memory.max $groups/m
 fi
 # The variables may attach agents, which are not for this short JVM.
 options=$(env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
-    java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp "$jar" io.tempo.launcher.ImageOptions \
+    java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp "$jar" io.tempo.launcher.ImageJvmOptions \
     $limited "$JAVA_OPTS" "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS" "$@")
 # The API then listens on all interfaces by default, since no client reaches the container's localhost.
 export TEMPO_IN_IMAGE=true

@@ -78,11 +78,11 @@ final class ClusterBenchmark implements Callable<Integer> {
 
     private void measure(LocalCluster cluster)
             throws IOException, InterruptedException, ExecutionException {
-        ComponentCosts costs = new ComponentCosts(cluster);
+        ComponentCostPrinter costs = new ComponentCostPrinter(cluster);
         costs.print("start", 0);
         long start = Instant.now().minusSeconds(60).getEpochSecond();
         long spans;
-        try (ServerApi api = cluster.api("distributor")) {
+        try (BenchmarkApiClient api = cluster.api("distributor")) {
             spans =
                     FleetSender.send(api, rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5))
                             .spans();
@@ -90,7 +90,7 @@ final class ClusterBenchmark implements Callable<Integer> {
         }
         Thread.sleep(SETTLING);
         costs.print("ingest", spans);
-        try (ServerApi api = cluster.api("query-frontend")) {
+        try (BenchmarkApiClient api = cluster.api("query-frontend")) {
             long end = Instant.now().getEpochSecond();
             System.out.printf("%n%,d spans are found%n", api.count(TENANT, start, end));
             for (String query : QUERIES) {
@@ -101,7 +101,7 @@ final class ClusterBenchmark implements Callable<Integer> {
         cluster.checkRunning();
     }
 
-    private static void time(ServerApi api, String query, long start, long end)
+    private static void time(BenchmarkApiClient api, String query, long start, long end)
             throws IOException, InterruptedException {
         String path = query.contains("|") ? "/api/metrics/query_range" : "/api/search";
         long[] millis = new long[REPETITIONS];

@@ -17,7 +17,7 @@ final class CostMeter implements AutoCloseable {
 
     private static final String ALLOCATED = "go_memstats_alloc_bytes_total";
 
-    private final Deployment deployment;
+    private final BenchmarkDeployment deployment;
     private final Map<String, ProcessHandle> jvms = new LinkedHashMap<>();
     private final Map<Long, Double> secondsByThread = new HashMap<>();
     private final Map<String, Double> secondsByPool = new HashMap<>();
@@ -26,7 +26,7 @@ final class CostMeter implements AutoCloseable {
     private final double firstCpuSeconds;
     private final Thread sampler;
 
-    CostMeter(Deployment deployment) throws IOException, InterruptedException {
+    CostMeter(BenchmarkDeployment deployment) throws IOException, InterruptedException {
         this.deployment = deployment;
         deployment
                 .processes()

@@ -23,7 +23,7 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
     record Part(double cpuSeconds, SlowBucket.Counts bucket) {}
 
     /** The usage so far. */
-    static DeploymentCost of(Deployment deployment, SlowBucket bucket)
+    static DeploymentCost of(BenchmarkDeployment deployment, SlowBucket bucket)
             throws IOException, InterruptedException {
         Map<String, Part> parts = new LinkedHashMap<>();
         deployment
@@ -32,7 +32,7 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
                         parts.put(
                                 target,
                                 new Part(ProcessCost.cpuSeconds(process), bucket.counts(target))));
-        ServerApi frontend = deployment.api(deployment.frontend());
+        BenchmarkApiClient frontend = deployment.api(deployment.frontend());
         long jobs = Math.round(frontend.metric("tempo_query_frontend_jobs_per_query_sum"));
         return new DeploymentCost(0, jobs, parts);
     }
@@ -58,7 +58,8 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
     }
 
     /** The figures of one process, and its heap after a full garbage collection. */
-    String row(Deployment deployment, String target) throws IOException, InterruptedException {
+    String row(BenchmarkDeployment deployment, String target)
+            throws IOException, InterruptedException {
         ProcessCost.collectGarbage(deployment.processes().get(target));
         Part part = byProcess.get(target);
         boolean isFrontend = target.equals(deployment.frontend());

@@ -1,14 +1,14 @@
 package io.tempo.benchmarks;
 
-import static io.tempo.benchmarks.MarketQuestions.STEP;
-import static io.tempo.benchmarks.MarketQuestions.require;
+import static io.tempo.benchmarks.MarketplaceQueries.STEP;
+import static io.tempo.benchmarks.MarketplaceQueries.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.benchmarks.MarketQuestions.Question;
+import io.tempo.benchmarks.MarketplaceQueries.Question;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The spans that {@link Duet} sends to a tenant, and the checked queries about them. */
+/** The spans that {@link DuetBenchmark} sends to a tenant, and the checked queries about them. */
 abstract sealed class DuetLoad {
 
     private final String tenant;
@@ -34,9 +34,9 @@ abstract sealed class DuetLoad {
 
     /** The kind of spans. */
     enum Shape {
-        /** The {@link Marketplace}: about 355 bytes. */
+        /** The {@link MarketplaceTraffic}: about 355 bytes. */
         NARROW,
-        /** The {@link BusyFleet}: about 1 kB. */
+        /** The {@link FleetTraffic}: about 1 kB. */
         WIDE
     }
 
@@ -53,7 +53,8 @@ abstract sealed class DuetLoad {
     /**
      * Spans at a rate per second.
      *
-     * @param first unix seconds; like {@code seconds}, a multiple of {@link MarketQuestions#STEP}
+     * @param first unix seconds; like {@code seconds}, a multiple of {@link
+     *     MarketplaceQueries#STEP}
      */
     static DuetLoad of(Shape shape, String tenant, long first, int seconds, int rate) {
         return switch (shape) {
@@ -82,7 +83,7 @@ abstract sealed class DuetLoad {
     }
 
     /** Generates the same requests at each call. Thread-safe. */
-    abstract Iterator<BusyFleet.Request> requests();
+    abstract Iterator<FleetTraffic.Request> requests();
 
     /** One round of queries, for the time after the requests were sent. */
     abstract List<Question> questions(Range range);
@@ -90,27 +91,30 @@ abstract sealed class DuetLoad {
     /** Fails if two servers disagree in a way that the question's own check cannot see. */
     abstract void compare(Question question, JsonNode one, JsonNode other) throws IOException;
 
-    /** The {@link Marketplace}, with an incident in the last third. It knows the right results. */
+    /**
+     * The {@link MarketplaceTraffic}, with an incident in the last third. It knows the right
+     * results.
+     */
     private static final class Narrow extends DuetLoad {
-        private volatile Marketplace sent;
+        private volatile MarketplaceTraffic sent;
 
         Narrow(String tenant, long first, int seconds, int rate) {
             super(tenant, first, seconds, rate);
         }
 
         @Override
-        Iterator<BusyFleet.Request> requests() {
-            Marketplace market =
-                    new Marketplace(
+        Iterator<FleetTraffic.Request> requests() {
+            MarketplaceTraffic market =
+                    new MarketplaceTraffic(
                             first,
                             rate,
-                            new MarketTroubles(),
+                            new MarketplaceFaultOptions(),
                             second -> 3 * second >= 2L * seconds);
             sent = market;
             return Stream.concat(
                             Stream.generate(market::advance)
-                                    .limit((long) seconds * Marketplace.TICKS_PER_SECOND),
-                            Stream.of(market).map(Marketplace::finish))
+                                    .limit((long) seconds * MarketplaceTraffic.TICKS_PER_SECOND),
+                            Stream.of(market).map(MarketplaceTraffic::finish))
                     .flatMap(List::stream)
                     .iterator();
         }
@@ -119,10 +123,12 @@ abstract sealed class DuetLoad {
         List<Question> questions(Range range) {
             List<Question> questions =
                     new ArrayList<>(
-                            new MarketQuestions(
-                                            sent.truth(MarketFilter.NONE), range.start, range.end)
+                            new MarketplaceQueries(
+                                            sent.truth(MarketplaceFilter.NONE),
+                                            range.start,
+                                            range.end)
                                     .all());
-            for (MarketFilter filter : MarketFilter.values()) {
+            for (MarketplaceFilter filter : MarketplaceFilter.values()) {
                 for (String path :
                         List.of("/api/requests", "/api/errors", "/api/changes", "/api/map")) {
                     // The baseline of a comparison is the time before its range.
@@ -130,13 +136,16 @@ abstract sealed class DuetLoad {
                             path.equals("/api/changes")
                                     ? (range.start + range.end) / 2
                                     : range.start;
-                    String uri = path + "?" + ServerApi.question(filter.query, start, range.end);
+                    String uri =
+                            path
+                                    + "?"
+                                    + BenchmarkApiClient.question(filter.query, start, range.end);
                     questions.add(
                             new Question(
                                     path + " with " + filter.label,
                                     uri,
                                     response ->
-                                            new PageCheck(sent, filter)
+                                            new PageResultChecker(sent, filter)
                                                     .check(URI.create(uri), response)));
                 }
             }
@@ -149,9 +158,9 @@ abstract sealed class DuetLoad {
         }
     }
 
-    /** The {@link BusyFleet}. The servers must find something, and equally many results. */
+    /** The {@link FleetTraffic}. The servers must find something, and equally many results. */
     private static final class Wide extends DuetLoad {
-        private final Investigation investigation;
+        private final InvestigationQueries investigation;
 
         /** Where the results of each query are, by its name. */
         private final Map<String, String> resultPointers = new HashMap<>();
@@ -161,10 +170,10 @@ abstract sealed class DuetLoad {
             Span span = firstSpan(requests().next());
             String traceId = HexFormat.of().formatHex(span.getTraceId().toByteArray());
             String userId = span.getAttributes(0).getValue().getStringValue();
-            investigation = new Investigation(traceId, userId);
+            investigation = new InvestigationQueries(traceId, userId);
         }
 
-        private static Span firstSpan(BusyFleet.Request request) {
+        private static Span firstSpan(FleetTraffic.Request request) {
             try {
                 return TracesData.parseFrom(request.body())
                         .getResourceSpans(0)
@@ -176,9 +185,9 @@ abstract sealed class DuetLoad {
         }
 
         @Override
-        Iterator<BusyFleet.Request> requests() {
-            BusyFleet fleet =
-                    new BusyFleet(
+        Iterator<FleetTraffic.Request> requests() {
+            FleetTraffic fleet =
+                    new FleetTraffic(
                             1,
                             (long) rate * seconds,
                             Instant.ofEpochSecond(first),
@@ -190,7 +199,7 @@ abstract sealed class DuetLoad {
         @Override
         List<Question> questions(Range range) {
             List<Question> questions = new ArrayList<>();
-            for (BucketQuestion question :
+            for (TimeRangeQuery question :
                     investigation.questions(Math.max(64, range.end - range.start))) {
                 resultPointers.put(question.name(), question.results());
                 // A search for a rare value may rightly find nothing in so few spans.
@@ -201,7 +210,8 @@ abstract sealed class DuetLoad {
                                 question.name(),
                                 isLookup
                                         ? question.path()
-                                        : Investigation.uri(question, range.start, range.end),
+                                        : InvestigationQueries.uri(
+                                                question, range.start, range.end),
                                 response ->
                                         require(
                                                 !findsSome

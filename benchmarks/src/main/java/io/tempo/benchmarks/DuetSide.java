@@ -2,7 +2,7 @@ package io.tempo.benchmarks;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-import io.tempo.benchmarks.MarketQuestions.Question;
+import io.tempo.benchmarks.MarketplaceQueries.Question;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
@@ -29,8 +29,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 
 /**
- * One jar of a {@link Duet}, with its own bucket and processes. It uses only what version 0.8
- * offers. Steps return this object. For one thread at a time, except {@link #close}.
+ * One jar of a {@link DuetBenchmark}, with its own bucket and processes. It uses only what version
+ * 0.8 offers. Steps return this object. For one thread at a time, except {@link #close}.
  */
 final class DuetSide implements AutoCloseable {
 
@@ -64,8 +64,8 @@ final class DuetSide implements AutoCloseable {
     private final Map<File, Long> spansByBlock = new HashMap<>();
     private Path blocks;
     private SlowBucket bucket;
-    private Deployment deployment;
-    private ServerApi api;
+    private BenchmarkDeployment deployment;
+    private BenchmarkApiClient api;
 
     DuetSide(
             String name,
@@ -119,7 +119,7 @@ final class DuetSide implements AutoCloseable {
                             Map.entry("backoff", backoff),
                             Map.entry("timeout", "10m"));
             deployment =
-                    Deployment.start(
+                    BenchmarkDeployment.start(
                             new LocalCluster(command, home, ports, targets, settings), bucket);
         } else {
             String settings =
@@ -130,13 +130,13 @@ final class DuetSide implements AutoCloseable {
                     """
                             .formatted(provider, backoff);
             deployment =
-                    Deployment.start(
+                    BenchmarkDeployment.start(
                             ServerSetup.forDuet(command, home, bucket, poll, settings, ports));
         }
     }
 
     /** Sends each request when it is due, and waits until all spans are in the bucket's blocks. */
-    DuetSide ingest(String tenant, Iterator<BusyFleet.Request> requests)
+    DuetSide ingest(String tenant, Iterator<FleetTraffic.Request> requests)
             throws IOException, InterruptedException, ExecutionException {
         FleetSender sender = new FleetSender(api, tenant);
         sender.send(requests);
@@ -161,7 +161,7 @@ final class DuetSide implements AutoCloseable {
 
     /** The warm-up has too few spans for the checks of some queries. */
     DuetSide warmUp(String tenant, Question question) throws IOException, InterruptedException {
-        api.status(tenant, question.uri(), ServerApi.TIMEOUT);
+        api.status(tenant, question.uri(), BenchmarkApiClient.TIMEOUT);
         return this;
     }
 
@@ -170,7 +170,7 @@ final class DuetSide implements AutoCloseable {
         JsonNode response = api.query(tenant, question.uri());
         try {
             question.check().accept(response);
-        } catch (MarketQuestions.WrongAnswerException e) {
+        } catch (MarketplaceQueries.WrongAnswerException e) {
             throw new IOException(
                     "%s: %s, for %s".formatted(question.name(), e.getMessage(), question.uri()), e);
         }

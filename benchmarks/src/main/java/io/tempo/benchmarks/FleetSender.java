@@ -19,13 +19,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Sends the {@link BusyFleet}'s spans of now, each request when it is due. */
+/** Sends the {@link FleetTraffic}'s spans of now, each request when it is due. */
 final class FleetSender {
 
     /** Enough that a server's pause delays requests, and not their sending. */
     private static final int CONNECTIONS = 100;
 
-    private final ServerApi api;
+    private final BenchmarkApiClient api;
     private final String tenant;
     private final List<Long> millis = new ArrayList<>();
     private long spans;
@@ -36,11 +36,11 @@ final class FleetSender {
     /** When each request was due that has not been acknowledged; unix nanoseconds. */
     private final Queue<Long> pending = new PriorityBlockingQueue<>();
 
-    FleetSender(ServerApi api) {
-        this(api, DaysOfTraces.TENANT);
+    FleetSender(BenchmarkApiClient api) {
+        this(api, MultiDayBlocks.TENANT);
     }
 
-    FleetSender(ServerApi api, String tenant) {
+    FleetSender(BenchmarkApiClient api, String tenant) {
         this.api = api;
         this.tenant = tenant;
     }
@@ -57,7 +57,8 @@ final class FleetSender {
             long spans, long bytes, long refusals, List<IOException> failures, long p99Millis) {}
 
     /** Returns when all spans are acknowledged. Pods export at an interval. */
-    static Sent send(ServerApi api, long spansPerSecond, Duration length, Duration interval)
+    static Sent send(
+            BenchmarkApiClient api, long spansPerSecond, Duration length, Duration interval)
             throws InterruptedException, ExecutionException {
         FleetSender sender = new FleetSender(api);
         sender.send(fleet(spansPerSecond, length, interval));
@@ -69,10 +70,10 @@ final class FleetSender {
     }
 
     /** Returns the fleet's requests from now on. Pods export at an interval. */
-    static Iterator<BusyFleet.Request> fleet(
+    static Iterator<FleetTraffic.Request> fleet(
             long spansPerSecond, Duration length, Duration interval) {
-        BusyFleet fleet =
-                new BusyFleet(
+        FleetTraffic fleet =
+                new FleetTraffic(
                         System.nanoTime(),
                         spansPerSecond * length.toSeconds(),
                         Instant.now(),
@@ -82,7 +83,7 @@ final class FleetSender {
     }
 
     /** As {@link #send(Iterator)}, in a thread of its own. */
-    Future<?> start(Iterator<BusyFleet.Request> requests) {
+    Future<?> start(Iterator<FleetTraffic.Request> requests) {
         FutureTask<Void> sent =
                 new FutureTask<>(() -> {
                     send(requests);
@@ -93,14 +94,14 @@ final class FleetSender {
     }
 
     /** Sends any requests, and goes on after one has failed. */
-    void send(Iterator<BusyFleet.Request> requests)
+    void send(Iterator<FleetTraffic.Request> requests)
             throws InterruptedException, ExecutionException {
         Semaphore connections = new Semaphore(CONNECTIONS);
         List<Future<?>> pushes = new ArrayList<>();
         // Virtual threads could queue behind the bucket's, which is not the server's latency.
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             while (requests.hasNext()) {
-                BusyFleet.Request next = requests.next();
+                FleetTraffic.Request next = requests.next();
                 pending.add(next.dueNanos());
                 TimeUnit.MILLISECONDS.sleep(
                         next.dueNanos() / 1_000_000 - System.currentTimeMillis());
@@ -122,7 +123,7 @@ final class FleetSender {
         }
     }
 
-    private void push(BusyFleet.Request request) throws InterruptedException {
+    private void push(FleetTraffic.Request request) throws InterruptedException {
         long began = System.nanoTime();
         try {
             int refused = api.push(tenant, request.body(), false);

@@ -122,7 +122,7 @@ final class HeadlessBrowser implements AutoCloseable {
             Map<String, Object> wanted =
                     Map.of(
                             "timeouts",
-                            Map.of("script", ServerApi.TIMEOUT.toMillis()),
+                            Map.of("script", BenchmarkApiClient.TIMEOUT.toMillis()),
                             "goog:chromeOptions",
                             Map.of(
                                     "binary",

@@ -203,7 +203,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     private String readiness(String target) throws InterruptedException {
-        try (ServerApi api = api(target)) {
+        try (BenchmarkApiClient api = api(target)) {
             return api.readiness();
         } catch (IOException notYet) {
             return "starting";
@@ -334,8 +334,8 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** A new client of a component. */
-    ServerApi api(String target) {
-        return new ServerApi(address(target), otlp());
+    BenchmarkApiClient api(String target) {
+        return new BenchmarkApiClient(address(target), otlp());
     }
 
     /** The broker, then the components by target. */

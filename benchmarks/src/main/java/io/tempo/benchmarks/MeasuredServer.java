@@ -29,7 +29,7 @@ final class MeasuredServer implements AutoCloseable {
     private final double readySeconds;
     private final double readyCpuSeconds;
 
-    private MeasuredServer(Process process, Path output, ServerApi api)
+    private MeasuredServer(Process process, Path output, BenchmarkApiClient api)
             throws IOException, InterruptedException {
         this.process = process;
         this.output = output;
@@ -50,7 +50,7 @@ final class MeasuredServer implements AutoCloseable {
      *
      * @param folder holds its data, output and cache, each in a subfolder
      */
-    static MeasuredServer start(List<String> command, Path folder, ServerApi api)
+    static MeasuredServer start(List<String> command, Path folder, BenchmarkApiClient api)
             throws IOException, InterruptedException {
         if (api.isReady()) {
             throw new IOException("another server answers at " + api + " already; end it first");

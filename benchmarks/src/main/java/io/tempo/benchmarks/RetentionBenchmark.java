@@ -118,8 +118,8 @@ final class RetentionBenchmark implements Callable<Integer> {
             throw new IOException("--baseline replaces the .jar in the command, which has none");
         }
         Path files = options.folder.resolve("originals");
-        DaysOfTraces wanted = DaysOfTraces.untilNow(days, originalCount, spans * originalCount);
-        OriginalBlocks originals = OriginalBlocks.in(files, wanted, paddedMebibytes << 20);
+        MultiDayBlocks wanted = MultiDayBlocks.untilNow(days, originalCount, spans * originalCount);
+        TemplateBlocks originals = TemplateBlocks.in(files, wanted, paddedMebibytes << 20);
         data = RetentionData.of(originals, files, blocks);
         System.out.printf(
                 "%,d blocks of %d days with %,d spans, cloned from %d originals%n",
@@ -199,11 +199,11 @@ final class RetentionBenchmark implements Callable<Integer> {
             long hours = expiredHours > 0 ? age - expiredHours : age + 2;
             long began = System.nanoTime();
             try (SlowBucket bucket = new SlowBucket(written, data.clones(), cluster.bucketPort());
-                    Deployment deployment =
+                    BenchmarkDeployment deployment =
                             components
-                                    ? Deployment.microservices(
+                                    ? BenchmarkDeployment.microservices(
                                             program, state, bucket, cluster, hours, queriers)
-                                    : Deployment.monolithic(
+                                    : BenchmarkDeployment.monolithic(
                                             program, state, bucket, cluster, hours)) {
                 awaitIdle(deployment, bucket, BACKEND_IDLE);
                 System.out.printf("%-40s %s%n", "", DeploymentCost.COLUMNS);
@@ -236,7 +236,8 @@ final class RetentionBenchmark implements Callable<Integer> {
         }
 
         /** A process can also compute for a long time between two requests. */
-        private static void awaitIdle(Deployment deployment, SlowBucket bucket, Duration time)
+        private static void awaitIdle(
+                BenchmarkDeployment deployment, SlowBucket bucket, Duration time)
                 throws InterruptedException {
             Collection<Process> processes = deployment.processes().values();
             double used;
@@ -248,27 +249,33 @@ final class RetentionBenchmark implements Callable<Integer> {
         }
 
         private void prepare(
-                RetentionQuery query, boolean restarts, Deployment deployment, SlowBucket bucket)
+                RetentionQuery query,
+                boolean restarts,
+                BenchmarkDeployment deployment,
+                SlowBucket bucket)
                 throws IOException, InterruptedException {
             bucket.setDelay(Duration.ZERO);
             if (restarts) {
                 deployment.restartQueryPath();
                 bucket.awaitQuiet(STARTED);
             }
-            ServerApi api = deployment.api(deployment.frontend());
+            BenchmarkApiClient api = deployment.api(deployment.frontend());
             for (int round = 0; round < warmUpRounds; round++) {
                 // Another range each time, since a cached response would warm nothing up.
                 String uri = query.uri(data.period().endSeconds() - 60L * round);
-                api.status(RetentionData.WARM_UP, uri, ServerApi.TIMEOUT);
+                api.status(RetentionData.WARM_UP, uri, BenchmarkApiClient.TIMEOUT);
             }
             bucket.awaitQuiet(ANSWERED);
             bucket.setDelay(Duration.ofMillis(delayMillis));
         }
 
         private void measure(
-                String name, RetentionQuery query, Deployment deployment, SlowBucket bucket)
+                String name,
+                RetentionQuery query,
+                BenchmarkDeployment deployment,
+                SlowBucket bucket)
                 throws IOException, InterruptedException {
-            ServerApi api = deployment.api(deployment.frontend());
+            BenchmarkApiClient api = deployment.api(deployment.frontend());
             DeploymentCost before = DeploymentCost.of(deployment, bucket);
             long began = System.nanoTime();
             String problem = "";
@@ -278,11 +285,11 @@ final class RetentionBenchmark implements Callable<Integer> {
                                 api.query(
                                         query.tenant(),
                                         query.uri(data.period().endSeconds()),
-                                        ServerApi.TIMEOUT,
+                                        BenchmarkApiClient.TIMEOUT,
                                         query.mayBePartial()
-                                                ? ServerApi.Accepted.PARTIAL
-                                                : ServerApi.Accepted.COMPLETE));
-            } catch (IOException | MarketQuestions.WrongAnswerException e) {
+                                                ? BenchmarkApiClient.Accepted.PARTIAL
+                                                : BenchmarkApiClient.Accepted.COMPLETE));
+            } catch (IOException | MarketplaceQueries.WrongAnswerException e) {
                 problem = "FAILED: " + String.valueOf(e.getMessage()).replace('\n', ' ');
             }
             double seconds = secondsSince(began);
@@ -298,7 +305,11 @@ final class RetentionBenchmark implements Callable<Integer> {
         }
 
         private static void print(
-                String name, DeploymentCost cost, Deployment deployment, boolean all, String note)
+                String name,
+                DeploymentCost cost,
+                BenchmarkDeployment deployment,
+                boolean all,
+                String note)
                 throws IOException, InterruptedException {
             System.out.printf(
                     "%-40s %s  %s%n", name, cost.row(deployment, deployment.frontend()), note);

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * @param spans of the tenant {@link #HISTORY}
  * @param traces of that tenant, where each clone's count as traces of their own
  */
-record RetentionData(DaysOfTraces period, ClonedBlocks clones, long spans, long traces) {
+record RetentionData(MultiDayBlocks period, ClonedBlocks clones, long spans, long traces) {
 
     /** Has all blocks. */
     static final String HISTORY = "history";
@@ -25,9 +25,9 @@ record RetentionData(DaysOfTraces period, ClonedBlocks clones, long spans, long 
     private static final int WARM_UP_BLOCKS = 24;
 
     /** Spreads {@code blocks} blocks evenly over the originals in a folder. */
-    static RetentionData of(OriginalBlocks originals, Path folder, int blocks) throws IOException {
-        DaysOfTraces period = originals.period();
-        List<OriginalBlocks.Block> all = originals.blocks();
+    static RetentionData of(TemplateBlocks originals, Path folder, int blocks) throws IOException {
+        MultiDayBlocks period = originals.period();
+        List<TemplateBlocks.Block> all = originals.blocks();
         long recent = Math.ceilDiv(2L * all.size(), TimeUnit.DAYS.toHours(period.days()));
         ClonedBlocks clones = new ClonedBlocks();
         clones.add(HISTORY, 0, originals.unique().folder(folder));
@@ -37,7 +37,7 @@ record RetentionData(DaysOfTraces period, ClonedBlocks clones, long spans, long 
         for (int number = 1; number < blocks; number++) {
             // Counted from the end, so that the newest original always has a clone.
             int age = (int) ((number - 1L) * all.size() / (blocks - 1));
-            OriginalBlocks.Block original = all.reversed().get(age);
+            TemplateBlocks.Block original = all.reversed().get(age);
             clones.add(HISTORY, number, original.folder(folder));
             if (age < recent) {
                 clones.add(NO_HISTORY, number, original.folder(folder));
@@ -47,7 +47,7 @@ record RetentionData(DaysOfTraces period, ClonedBlocks clones, long spans, long 
         }
         int warmUp = Math.min(WARM_UP_BLOCKS, all.size());
         for (int number = 0; number < warmUp; number++) {
-            OriginalBlocks.Block original = all.reversed().get(number * all.size() / warmUp);
+            TemplateBlocks.Block original = all.reversed().get(number * all.size() / warmUp);
             clones.add(WARM_UP, number + 1, original.folder(folder));
         }
         return new RetentionData(period, clones, spans, traces);

@@ -1,7 +1,7 @@
 package io.tempo.benchmarks;
 
-import static io.tempo.benchmarks.MarketQuestions.require;
-import static io.tempo.benchmarks.OriginalBlocks.OUTAGE_SERVICE;
+import static io.tempo.benchmarks.MarketplaceQueries.require;
+import static io.tempo.benchmarks.TemplateBlocks.OUTAGE_SERVICE;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * @param path with a {@code ?} and all parameters but the time range
  * @param seconds the length of the time range, which ends with the data
  * @param mayBePartial whether it has a limit on its scans, which it may reach
- * @param check throws {@link MarketQuestions.WrongAnswerException} if a response is wrong
+ * @param check throws {@link MarketplaceQueries.WrongAnswerException} if a response is wrong
  */
 record RetentionQuery(
         String name,
@@ -80,14 +80,14 @@ record RetentionQuery(
     }
 
     private static void addLookups(Adder queries) {
-        String trace = OriginalBlocks.soughtTrace();
+        String trace = TemplateBlocks.soughtTrace();
         queries.add(
                 "trace by id",
                 "/api/v2/traces/" + trace + "?",
-                has("/trace/resourceSpans", OriginalBlocks.SOUGHT_ORDER));
+                has("/trace/resourceSpans", TemplateBlocks.SOUGHT_ORDER));
         queries.add(
                 "search for one attribute value",
-                search("{ span.order.id = \"" + OriginalBlocks.SOUGHT_ORDER + "\" }"),
+                search("{ span.order.id = \"" + TemplateBlocks.SOUGHT_ORDER + "\" }"),
                 response -> {
                     List<String> ids = response.path("traces").findValuesAsText("traceID");
                     require(

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param command starts it with its configuration
  * @param folder for {@link MeasuredServer}
  */
-record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
+record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
+        implements AutoCloseable {
 
     /** The live-store's {@code flush_check_period} and {@code max_block_duration}. */
     private record Cuts(String sweep, String blockDuration) {
@@ -223,7 +224,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         command.add("-config.file=" + yaml);
         Files.writeString(
                 yaml, yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient, cuts) + more);
-        return new ServerSetup(command, folder, new ServerApi(uri(ports.http), uri(ports.otlp)));
+        return new ServerSetup(
+                command, folder, new BenchmarkApiClient(uri(ports.http), uri(ports.otlp)));
     }
 
     private record Ports(int http, int grpc, int otlp) {

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.core.load.LoadRequest;
 import io.tempo.core.load.RequestSource;
-import io.tempo.core.load.Traffic;
+import io.tempo.core.load.TrafficPattern;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -20,17 +20,17 @@ final class SoakSender {
 
     private static final long QUERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Traffic shape;
+    private final TrafficPattern shape;
     private final double spansPerSecond;
     private final int tenants;
-    private final ServerApi api;
+    private final BenchmarkApiClient api;
     private final long startSeconds = Instant.now().getEpochSecond() - 900;
     private final Map<String, Long> acknowledged = new HashMap<>();
     private long spans;
     private long refusals;
     private long checks;
 
-    SoakSender(Traffic shape, double spansPerSecond, int tenants, ServerApi api) {
+    SoakSender(TrafficPattern shape, double spansPerSecond, int tenants, BenchmarkApiClient api) {
         this.shape = shape;
         this.spansPerSecond = spansPerSecond;
         this.tenants = tenants;
@@ -45,7 +45,10 @@ final class SoakSender {
     void run(long beginNanos, long endNanos) throws IOException, InterruptedException {
         RequestSource source = shape.requests(1);
         long nextQuery =
-                beginNanos + QUERY_INTERVAL_NANOS * (shape.ordinal() + 1) / Traffic.values().length;
+                beginNanos
+                        + QUERY_INTERVAL_NANOS
+                                * (shape.ordinal() + 1)
+                                / TrafficPattern.values().length;
         for (long number = 0; System.nanoTime() < endNanos; number++) {
             String tenant = shape.tenant(shape.toString(), number, tenants);
             LoadRequest request = new LoadRequest(source, number, tenant, shape.isCompressed());
@@ -56,7 +59,7 @@ final class SoakSender {
             TimeUnit.NANOSECONDS.sleep(Math.min(due, endNanos) - System.nanoTime());
             if (System.nanoTime() >= nextQuery) {
                 nextQuery = System.nanoTime() + QUERY_INTERVAL_NANOS;
-                if (shape == Traffic.BULK) {
+                if (shape == TrafficPattern.BULK) {
                     // Its spans start up to two seconds after they are sent; counts end at now.
                     TimeUnit.SECONDS.sleep(2);
                 }
@@ -72,7 +75,7 @@ final class SoakSender {
         long start = Math.max(startSeconds, end - 600);
         // Some shapes of traffic have more names than the list may hold.
         String tags = "/api/v2/search/tags?start=" + start + "&end=" + end;
-        api.query(tenant, tags, ServerApi.TIMEOUT, ServerApi.Accepted.LIMITED);
+        api.query(tenant, tags, BenchmarkApiClient.TIMEOUT, BenchmarkApiClient.Accepted.LIMITED);
         api.query(
                 tenant, "/api/search", "{ name =~ \".*orders.*\" && status = error }", start, end);
         JsonNode found = api.query(tenant, "/api/search", "{ duration > 1ms }", start, end);

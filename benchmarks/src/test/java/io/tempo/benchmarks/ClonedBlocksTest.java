@@ -27,8 +27,8 @@ class ClonedBlocksTest {
     @Test
     void eachCloneIsAnIntactBlockWithItsOwnIndex() throws Exception {
         Path files = folder.resolve("originals");
-        OriginalBlocks originals =
-                OriginalBlocks.in(files, DaysOfTraces.untilNow(1, 2, 400), PADDED_BYTES);
+        TemplateBlocks originals =
+                TemplateBlocks.in(files, MultiDayBlocks.untilNow(1, 2, 400), PADDED_BYTES);
         RetentionData data = RetentionData.of(originals, files, 6);
         TenantId tenant = new TenantId(RetentionData.HISTORY);
 

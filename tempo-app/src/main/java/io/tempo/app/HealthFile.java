@@ -1,7 +1,7 @@
 package io.tempo.app;
 
 import io.tempo.core.files.FileFailure;
-import io.tempo.launcher.ImageOptions;
+import io.tempo.launcher.ImageJvmOptions;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +28,7 @@ record HealthFile(List<Path> places) {
 
     /** Empty outside the image. */
     static Optional<HealthFile> ofImage() {
-        String folders = System.getProperty(ImageOptions.HEALTH_FOLDERS, "");
+        String folders = System.getProperty(ImageJvmOptions.HEALTH_FOLDERS, "");
         if (folders.isEmpty()) {
             return Optional.empty();
         }

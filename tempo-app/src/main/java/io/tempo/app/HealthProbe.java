@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tempo.core.client.HostUnderscore;
+import io.tempo.core.client.UnderscoreHostNames;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,7 +64,7 @@ final class HealthProbe {
         } catch (IOException | IllegalArgumentException e) {
             String reason =
                     e instanceof SSLException
-                            ? HostUnderscore.problem(url).orElse(e.getMessage())
+                            ? UnderscoreHostNames.problem(url).orElse(e.getMessage())
                             : e.getMessage();
             System.err.println(url + " is unreachable: " + reason);
         }

@@ -1,7 +1,7 @@
 package io.tempo.app;
 
 import io.tempo.core.config.loader.ConfigLoader;
-import io.tempo.core.config.schema.Spelling;
+import io.tempo.core.config.schema.SpellingSuggestions;
 
 import picocli.CommandLine;
 
@@ -93,7 +93,7 @@ final class Help {
             advice = "It needs the launcher: java -jar tempo.jar train";
         } else {
             advice =
-                    Spelling.nearest(word, summaries().keySet())
+                    SpellingSuggestions.nearest(word, summaries().keySet())
                             .map(near -> "Did you mean " + near + "?")
                             .orElse("See tempo help");
         }

@@ -5,7 +5,7 @@ import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.StandardOutput;
 import io.tempo.core.memory.UsableProcessors;
-import io.tempo.core.tls.SystemAuthorities;
+import io.tempo.core.tls.SystemTrustStore;
 
 import picocli.CommandLine;
 
@@ -58,7 +58,7 @@ public final class Main {
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         limitThreads();
         forgetNamesSoon();
-        SystemAuthorities.install();
+        SystemTrustStore.install();
         Logging.quietLibraries();
     }
 

@@ -47,7 +47,7 @@ final class Server {
      */
     static int run(LoadedConfig loaded, Companion companion) {
         Thread.setDefaultUncaughtExceptionHandler(Server::uncaught);
-        RelativePaths.describe(loaded).forEach(log::info);
+        RelativePathNotice.describe(loaded).forEach(log::info);
         TempoProcess process;
         try {
             process = TempoProcess.listen(loaded);

@@ -35,7 +35,7 @@ public final class Launcher {
             exit(2, "an argument has characters that this locale cannot read: set LC_ALL=C.UTF-8");
         }
         JvmOptions options = JvmOptions.ofThisJvm();
-        boolean trains = args.length > 0 && args[0].equals(Training.COMMAND);
+        boolean trains = args.length > 0 && args[0].equals(StartupCacheTraining.COMMAND);
         boolean sufficient = Runtime.version().feature() >= REQUIRED_JAVA;
         if (sufficient && !trains && options.areBoundToThisJvm()) {
             if (JvmOptions.isServer(arguments)) {
@@ -48,7 +48,7 @@ public final class Launcher {
         Path jar = jar();
         StartupCache cache = new StartupCache(jar, javaHome);
         if (trains) {
-            System.exit(Training.run(cache, options, arguments.subList(1, args.length)));
+            System.exit(StartupCacheTraining.run(cache, options, arguments.subList(1, args.length)));
         }
         int java = sufficient ? Runtime.version().feature() : JavaFinder.version(javaHome);
         List<String> added = new ArrayList<>(options.withDefaults(arguments, java));

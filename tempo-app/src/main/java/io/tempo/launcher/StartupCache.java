@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The JVM's ahead-of-time cache of loaded classes and method profiles (JEP 483, 515), which {@link
- * Training} writes beside the jar: {@code tempo.aot} for {@code tempo.jar}. A second file, {@code
- * tempo.aot.stamp}, identifies the jar and the Java that it was made with, so that a cache that an
- * upgrade has left behind is never used.
+ * StartupCacheTraining} writes beside the jar: {@code tempo.aot} for {@code tempo.jar}. A second
+ * file, {@code tempo.aot.stamp}, identifies the jar and the Java that it was made with, so that a
+ * cache that an upgrade has left behind is never used.
  *
  * @param jar the application
  * @param javaHome the Java that runs it

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The queries of a {@link Training} run: the kinds that Grafana sends. */
+/** The queries of a {@link StartupCacheTraining} run: the kinds that Grafana sends. */
 final class TrainingQueries {
 
     private static final String JSON = "application/json";

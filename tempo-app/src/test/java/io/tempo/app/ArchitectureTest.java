@@ -232,28 +232,28 @@ class ArchitectureTest {
     /** Raise a budget only with a reason in the commit message, and lower it when code goes. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            benchmarks, 6645
-            tempo-app, 17415
-            tempo-backend, 9408
+            benchmarks, 6689
+            tempo-app, 17531
+            tempo-backend, 9430
             tempo-blockbuilder, 2192
-            tempo-core/cloud, 3575
-            tempo-core/config, 6147
-            tempo-core/facts, 4892
-            tempo-core/index, 9058
-            tempo-core/kafka, 5693
+            tempo-core/cloud, 3583
+            tempo-core/config, 6140
+            tempo-core/facts, 4917
+            tempo-core/index, 9137
+            tempo-core/kafka, 5696
             tempo-core/load, 946
-            tempo-core/model, 11877
-            tempo-core/peers, 1916
-            tempo-core/runtime, 5727
-            tempo-core/storage, 22806
-            tempo-core/traceql, 22766
-            tempo-distributor, 6416
+            tempo-core/model, 11885
+            tempo-core/peers, 1922
+            tempo-core/runtime, 5751
+            tempo-core/storage, 22837
+            tempo-core/traceql, 22851
+            tempo-distributor, 6443
             tempo-junit, 1086
-            tempo-livestore, 8064
-            tempo-metricsgen, 7490
-            tempo-querier/api, 8341
-            tempo-querier/diagnosis, 23912
-            tempo-querier/engine, 13286
+            tempo-livestore, 8074
+            tempo-metricsgen, 7524
+            tempo-querier/api, 8425
+            tempo-querier/diagnosis, 24111
+            tempo-querier/engine, 13614
             tempo-ui, 18589
             """)
     void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {
@@ -350,16 +350,16 @@ class ArchitectureTest {
 
         String known =
                 """
-                AzureConnection BackendWorker BucketAddresses BucketOutput BucketProbe CatalogCache
-                ClockSteps Concurrently ConfigurationCheck
-                CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
+                AzureConnection BackendWorker BucketHostResolver BucketOutput BucketProbe CatalogCache
+                ClockRollbackDetector Concurrently ConfigurationCheck
+                CredentialSource DemoTraffic DistributorGroup Fetcher TraceFileConversionApi Forwarder
                 Forwarders FrontendPullers GrpcReceiver HostLookup IncidentAlerts IndexReads
                 IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore
-                KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
-                MetricsGenerator OtlpExporter PeerLink PeerParts PeerServer
-                PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi RenewingClient ScrapePage
-                Server ServerTracesById SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
-                UdpReceiver WatchedReads
+                KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogWriteScheduling
+                MetricsGenerator OtlpExporter PeerLink ReplicaModule PeerServer
+                PeriodicTask ChunkedResponseWriter PushBatcher QueryApi QueueSender RedactionApi SelfRecreatingClient ScrapeResponse
+                Server ServerTraceFetcher SpanLogThread GeneratorFeedingSink TaskQueue TemporaryFolder TraceRouter
+                UdpReceiver ReadWatchdog
                 """;
         assertThat(starters).containsExactlyInAnyOrder(known.strip().split("\\s+"));
     }

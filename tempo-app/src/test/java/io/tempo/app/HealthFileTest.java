@@ -8,7 +8,7 @@ import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestCertificates;
-import io.tempo.launcher.ImageOptions;
+import io.tempo.launcher.ImageJvmOptions;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,13 +31,13 @@ final class HealthFileTest {
     @BeforeEach
     void imitateTheImage() {
         System.setProperty(
-                ImageOptions.HEALTH_FOLDERS,
+                ImageJvmOptions.HEALTH_FOLDERS,
                 folder.resolve("missing") + File.pathSeparator + folder);
     }
 
     @AfterEach
     void leaveTheImage() {
-        System.clearProperty(ImageOptions.HEALTH_FOLDERS);
+        System.clearProperty(ImageJvmOptions.HEALTH_FOLDERS);
     }
 
     private TempoProcess start(String serverKeys, String more) throws Exception {

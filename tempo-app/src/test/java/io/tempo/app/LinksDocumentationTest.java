@@ -59,7 +59,7 @@ class LinksDocumentationTest {
 
         assertThat(links)
                 .extracting(link -> link.source().getFileName().toString())
-                .contains("README.md", "Security.java", "alerts.yaml", "values.yaml");
+                .contains("README.md", "AuthModule.java", "alerts.yaml", "values.yaml");
         assertThat(broken(links)).isEmpty();
     }
 

@@ -12,7 +12,7 @@ import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDResponse;
-import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.api.response.TraceResponseWriter;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -163,7 +163,7 @@ class QueryCommandTest {
 
     @Test
     void unreadDataAfterTheHeadersOrBehindAnErrorExitsWithThree() throws IOException {
-        body = resource("trace.json").replace("the trace is larger", TraceBody.UNREADABLE + "block");
+        body = resource("trace.json").replace("the trace is larger", TraceResponseWriter.UNREADABLE + "block");
         assertThat(query("trace", "7c3e", "--json").code()).isEqualTo(3);
         status = 404;
         assertThat(query("incidents", "--id", "1").code()).isOne();

@@ -29,8 +29,8 @@ final class EntrypointTest {
                 #!/bin/sh
                 case "$*" in *Main\\ -health) echo "inherited: $JAVA_TOOL_OPTIONS$JDK_JAVA_OPTIONS" ;; esac
                 case "$*" in *Main) echo "in image: $TEMPO_IN_IMAGE" ;; esac
-                case "$*" in *ImageOptions*) ;; *) exec printf '%%s\\n' "$@" ;; esac
-                while [ "$1" != io.tempo.launcher.ImageOptions ]; do shift; done
+                case "$*" in *ImageJvmOptions*) ;; *) exec printf '%%s\\n' "$@" ;; esac
+                while [ "$1" != io.tempo.launcher.ImageJvmOptions ]; do shift; done
                 exec '%s/bin/java' -cp '%s' "$@"
                 """
                         .formatted(System.getProperty("java.home"), Launcher.jar());

@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
@@ -71,7 +71,7 @@ final class BlockBuilderMetrics {
     BlockBuilderMetrics(MeterRegistry registry) {
         this.registry = registry;
         cycleDuration = timer("consume_cycle_duration_seconds").register(registry);
-        repeatedRecords = RepeatedRecords.counter(registry);
+        repeatedRecords = DuplicateRecordDetector.counter(registry);
         dedupedSpans = registry.counter(PREFIX + "spans_deduped_total");
         damagedRecords = dropped("decoding_failed");
         recordsWithoutTenant = dropped("invalid_tenant");

@@ -3,7 +3,7 @@ package io.tempo.blockbuilder;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
-import io.tempo.core.block.DedicatedColumnChoice;
+import io.tempo.core.block.DedicatedColumnChooser;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.BlockBuilderConfig;
 import io.tempo.core.config.BlockConfig;
@@ -144,7 +144,7 @@ record BlockBuilderSettings(
                 tenant.value(),
                 blockVersion,
                 configured.isEmpty()
-                        ? new DedicatedColumnChoice().of(blockVersion, spans)
+                        ? new DedicatedColumnChooser().of(blockVersion, spans)
                         : configured,
                 bloomFalsePositive,
                 bloomShardBytes,

@@ -17,9 +17,9 @@ import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.memory.UsableProcessors;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.model.SizeThresholds;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.retry.Intervals;
+import io.tempo.core.retry.IntervalTimer;
 import io.tempo.core.storage.Concurrently;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -76,7 +76,7 @@ final class BuilderSession implements AutoCloseable {
      * Heap for the distinct texts of a section, beyond which it is spooled. It suits a heap of 512
      * MiB, and is fixed, since spooling changes a block's bytes and all its writers must agree.
      */
-    private static final long TEXT_BYTES = SizeSettings.get("spooledTextBytes", 120 << 20);
+    private static final long TEXT_BYTES = SizeThresholds.get("spooledTextBytes", 120 << 20);
 
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
@@ -91,7 +91,7 @@ final class BuilderSession implements AutoCloseable {
     private final Consumer<List<BlockBuilderStatus.Partition>> status;
     private final SectionSize size;
     private final OwnedPartitions partitions;
-    private final SmallBlocks smallBlocks = new SmallBlocks();
+    private final SmallBlockDetector smallBlocks = new SmallBlockDetector();
 
     /**
      * A section that has been read to its end.
@@ -116,7 +116,7 @@ final class BuilderSession implements AutoCloseable {
      * @param blocks gives the tenants whose blocks were written
      */
     private record Writing(
-            Ended ended, List<TenantId> flagged, CommitWatch overtaken, FutureTask<Set<TenantId>> blocks) {}
+            Ended ended, List<TenantId> flagged, ForeignCommitDetector overtaken, FutureTask<Set<TenantId>> blocks) {}
 
     /** A step of the work on a partition; its result is empty if the partition is done for now. */
     private interface Step<T> {
@@ -191,7 +191,7 @@ final class BuilderSession implements AutoCloseable {
     private void sleepOneCycleFrom(Instant start) throws InterruptedException {
         Set<Integer> before = partitions.numbers();
         while (!stopping.getAsBoolean()
-                && !Intervals.hasPassed(size.cycle(), start, clock.instant())) {
+                && !IntervalTimer.hasPassed(size.cycle(), start, clock.instant())) {
             partitions.idle(IDLE_STEP);
             if (partitions.all().stream().anyMatch(p -> p.isRetryDue(clock.millis()))
                     || !partitions.numbers().equals(before)) {
@@ -219,7 +219,7 @@ final class BuilderSession implements AutoCloseable {
             if (due.isEmpty()) {
                 return;
             }
-            try (Spool spool = new Spool()) {
+            try (SpoolFile spool = new SpoolFile()) {
                 write(read(due, spool));
             } catch (IOException e) {
                 LOG.warn("cannot close the temporary file of a section: {}", FileFailure.describe(e));
@@ -227,7 +227,7 @@ final class BuilderSession implements AutoCloseable {
         }
     }
 
-    private List<Ended> read(List<OwnedPartition> due, Spool spool) throws InterruptedException {
+    private List<Ended> read(List<OwnedPartition> due, SpoolFile spool) throws InterruptedException {
         List<Ended> sections = new ArrayList<>();
         for (OwnedPartition p : due) {
             if (p.log().isOwned()) {
@@ -327,7 +327,7 @@ final class BuilderSession implements AutoCloseable {
      *
      * @param spools whether the spans go into the spool; otherwise only if they do not fit in memory
      */
-    private Optional<Ended> section(OwnedPartition p, Spool spool, boolean spools)
+    private Optional<Ended> section(OwnedPartition p, SpoolFile spool, boolean spools)
             throws IOException, InterruptedException {
         long began = System.nanoTime();
         if (partitions.skipCommitted(p)) {
@@ -500,7 +500,7 @@ final class BuilderSession implements AutoCloseable {
         OwnedPartition p = ended.partition;
         Section section = ended.section;
         long bytes = ended.bytes;
-        CommitWatch overtaken = new CommitWatch(clock, () -> isOvertaken(p));
+        ForeignCommitDetector overtaken = new ForeignCommitDetector(clock, () -> isOvertaken(p));
         if (!p.log().isOwned() || !reader.isSameTopic() || partitions.skipCommitted(p)) {
             return Optional.empty();
         }

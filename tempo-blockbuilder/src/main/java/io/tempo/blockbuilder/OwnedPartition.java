@@ -1,8 +1,8 @@
 package io.tempo.blockbuilder;
 
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.retry.Backoff;
 
@@ -41,7 +41,7 @@ final class OwnedPartition {
     private boolean rewound;
 
     /** The records before the next section; empty until they have been read. */
-    private Optional<RepeatedRecords> repeats = Optional.empty();
+    private Optional<DuplicateRecordDetector> repeats = Optional.empty();
 
     /** Up to there the next section has no spans; it is as it was if the log still ends there. */
     private long idleEnd = -1;
@@ -136,11 +136,11 @@ final class OwnedPartition {
         cycle = latest;
     }
 
-    Optional<RepeatedRecords> repeats() {
+    Optional<DuplicateRecordDetector> repeats() {
         return repeats;
     }
 
-    void repeats(RepeatedRecords beforeNextSection) {
+    void repeats(DuplicateRecordDetector beforeNextSection) {
         repeats = Optional.of(beforeNextSection);
     }
 

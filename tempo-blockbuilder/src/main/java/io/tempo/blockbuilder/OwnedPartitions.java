@@ -2,7 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
-import io.tempo.core.ingest.kafka.LogPositions;
+import io.tempo.core.ingest.kafka.LogPositionCheck;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.Section;
@@ -417,9 +417,9 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             return;
         }
         OffsetAndMetadata intact =
-                LogPositions.hasNewLeader(former, end.leaderEpoch())
+                LogPositionCheck.hasNewLeader(former, end.leaderEpoch())
                         ? reader.intactUpTo(partition.log(), former)
-                        : LogPositions.intactUpTo(former, Optional.empty(), end.offset());
+                        : LogPositionCheck.intactUpTo(former, Optional.empty(), end.offset());
         long lost = partition.unstoredFrom(intact.offset());
         if (lost > 0) {
             metrics.truncatedRecords.increment(lost);
@@ -494,7 +494,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                         + " {}",
                 partition.number(),
                 partition.nextOffset(),
-                LogPositions.describeResumption(to));
+                LogPositionCheck.describeResumption(to));
         reader.release(partition.log());
         partition.ignored(reader.committed(partition.log()));
         partition.reset(to, times(to.offset(), Optional.empty()));
@@ -562,7 +562,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private boolean truncated(OwnedPartition partition, LogTruncationException e)
             throws InterruptedException {
         OffsetAndMetadata diverges =
-                LogPositions.divergence(e, partition.log().topicPartition()).orElse(null);
+                LogPositionCheck.divergence(e, partition.log().topicPartition()).orElse(null);
         if (diverges == null) {
             return outOfRange(partition);
         }

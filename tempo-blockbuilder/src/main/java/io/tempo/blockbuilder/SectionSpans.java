@@ -1,6 +1,6 @@
 package io.tempo.blockbuilder;
 
-import io.tempo.core.ingest.kafka.RepeatedRecords;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -22,19 +22,19 @@ final class SectionSpans {
     private final Function<TenantId, BlockPolicy> policies;
     private final BlockBuilderMetrics metrics;
     private final SpanLogDecoder decoder;
-    private final Optional<Spool> spool;
+    private final Optional<SpoolFile> spool;
     private final Map<TenantId, TenantSpans> byTenant = new HashMap<>();
     private TenantSpans last;
     private int spans;
     private long textBytes;
-    private RepeatedRecords repeats = new RepeatedRecords();
+    private DuplicateRecordDetector repeats = new DuplicateRecordDetector();
     private boolean anyRepeat;
 
     SectionSpans(
             Function<TenantId, BlockPolicy> policies,
             BlockBuilderMetrics metrics,
             SpanLogDecoder decoder,
-            Optional<Spool> spool) {
+            Optional<SpoolFile> spool) {
         this.spool = spool;
         this.policies = policies;
         this.metrics = metrics;
@@ -42,12 +42,12 @@ final class SectionSpans {
     }
 
     /** Sets the records before the section; {@link #add} extends them. */
-    void follow(RepeatedRecords earlier) {
+    void follow(DuplicateRecordDetector earlier) {
         repeats = earlier;
     }
 
     /** The records up to the last one that was added. */
-    RepeatedRecords repeats() {
+    DuplicateRecordDetector repeats() {
         return repeats;
     }
 

@@ -9,7 +9,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.Section;
-import io.tempo.core.memory.WorkBudget;
+import io.tempo.core.memory.ConcurrencyBudget;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -53,8 +53,8 @@ final class SectionWriter {
     /** Heap for the writers of all blocks. */
     private static final long WRITERS_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
-    private final WorkBudget writers =
-            new WorkBudget(WRITERS_BYTES, Math.max(LEAST_WRITERS, WorkBudget.parallelism(WRITERS_BYTES, INDEX_BYTES)));
+    private final ConcurrencyBudget writers =
+            new ConcurrencyBudget(WRITERS_BYTES, Math.max(LEAST_WRITERS, ConcurrencyBudget.parallelism(WRITERS_BYTES, INDEX_BYTES)));
     private final BlockBuilderSettings settings;
     private final BlockStore store;
     private final BlockBuilderMetrics metrics;
@@ -75,7 +75,7 @@ final class SectionWriter {
      * @param end offset of the first record after the section
      * @return those whose files were written now, even if they were not published
      */
-    Set<TenantId> write(Section section, long end, List<TenantSpans> tenants, CommitWatch overtaken)
+    Set<TenantId> write(Section section, long end, List<TenantSpans> tenants, ForeignCommitDetector overtaken)
             throws IOException {
         Set<TenantId> written = ConcurrentHashMap.newKeySet();
         // The columns of a tenant are garbage once it has left the queue and is written.
@@ -88,7 +88,7 @@ final class SectionWriter {
                 queue -> {
                     TenantSpans spans = queue.remove();
                     // The writer and the index each take up to about as much as the columns.
-                    try (WorkBudget.Grant _ = writers.acquire(2 * spans.memoryBytes())) {
+                    try (ConcurrencyBudget.Grant _ = writers.acquire(2 * spans.memoryBytes())) {
                         if (!overtaken.hasFired() && write(section, end, spans, overtaken)) {
                             written.add(spans.tenant());
                         }
@@ -100,7 +100,7 @@ final class SectionWriter {
         return written;
     }
 
-    private boolean write(Section section, long end, TenantSpans spans, CommitWatch overtaken)
+    private boolean write(Section section, long end, TenantSpans spans, ForeignCommitDetector overtaken)
             throws IOException {
         TenantId tenant = spans.tenant();
         UUID id = section.blockId(tenant);

@@ -2,7 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.model.SizeThresholds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpScanner;
@@ -15,23 +15,23 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The spans of one tenant in a {@link Spool}, which are read back in ranges of trace IDs. The
+ * The spans of one tenant in a {@link SpoolFile}, which are read back in ranges of trace IDs. The
  * ranges follow from the spans alone, and each is a pass over all of them. Not thread-safe.
  */
 final class SpooledSpans {
 
     /** The trace of every span that completes so many bytes is a sample. */
-    private static final int SAMPLE_BYTES = SizeSettings.get("spoolSampleBytes", 1 << 20);
+    private static final int SAMPLE_BYTES = SizeThresholds.get("spoolSampleBytes", 1 << 20);
 
     private static final int SAMPLES_PER_RANGE = 24;
 
-    private final Spool spool;
-    private final List<Spool.Slice> requests = new ArrayList<>();
+    private final SpoolFile spool;
+    private final List<SpoolFile.Slice> requests = new ArrayList<>();
     private final List<TraceId> samples = new ArrayList<>();
     private long bytes;
     private int spanCount;
 
-    SpooledSpans(Spool spool) {
+    SpooledSpans(SpoolFile spool) {
         this.spool = spool;
     }
 
@@ -86,7 +86,7 @@ final class SpooledSpans {
         List<TraceId> bounds = bounds();
         SpanColumnsBuilder builder = new SpanColumnsBuilder();
         OtlpColumnAppender appender = new OtlpColumnAppender(builder, maxAttributeBytes);
-        for (Spool.Slice request : requests) {
+        for (SpoolFile.Slice request : requests) {
             SpanBatch batch = OtlpScanner.scan(spool.read(request));
             appender.begin(batch);
             for (int span = 0; span < batch.spanCount(); span++) {

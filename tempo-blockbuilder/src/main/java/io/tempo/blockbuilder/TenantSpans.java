@@ -34,7 +34,7 @@ final class TenantSpans {
     private long firstMillis = Long.MAX_VALUE;
     private long lastMillis = Long.MIN_VALUE;
 
-    TenantSpans(TenantId tenant, BlockPolicy policy, Optional<Spool> spool) {
+    TenantSpans(TenantId tenant, BlockPolicy policy, Optional<SpoolFile> spool) {
         this.spooled = spool.map(SpooledSpans::new);
         this.tenant = tenant;
         this.policy = policy;

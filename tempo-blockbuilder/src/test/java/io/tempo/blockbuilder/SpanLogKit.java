@@ -8,7 +8,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestFolders;
@@ -154,7 +154,7 @@ final class SpanLogKit implements AutoCloseable {
     /** Writes a record as a distributor does, whose repeats readers recognize. */
     void writeWithFingerprint(int partition, String tenant, long unixMillis, byte[] value) {
         byte[] key = tenant.getBytes(StandardCharsets.UTF_8);
-        sent.add(producer.send(new ProducerRecord<>(topic, partition, unixMillis, key, value, List.of(RepeatedRecords.header(key, value)))));
+        sent.add(producer.send(new ProducerRecord<>(topic, partition, unixMillis, key, value, List.of(DuplicateRecordDetector.header(key, value)))));
     }
 
     /** Takes into account the ticks that block-builders have written to a partition. */

@@ -35,7 +35,7 @@ final class SpooledSpansTest {
             throws IOException {
         BlockPolicy policy = new BlockPolicy(maxTraceBytes, 0, List.of(), 0);
         TenantSpans inMemory = new TenantSpans(TENANT, policy, Optional.empty());
-        try (Spool spool = new Spool()) {
+        try (SpoolFile spool = new SpoolFile()) {
             TenantSpans spooled = new TenantSpans(TENANT, policy, Optional.of(spool));
             for (int first = 1; first <= 600; first += 20) {
                 TracesData.Builder request = TracesData.newBuilder();

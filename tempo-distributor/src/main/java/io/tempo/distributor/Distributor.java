@@ -17,7 +17,7 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.otlp.SpanTimeCheck;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
@@ -44,15 +44,15 @@ public final class Distributor {
     private final LongSupplier nanoClock;
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
-    private final Outcomes pushes;
+    private final OutcomeCounter pushes;
     private final SpanDebugging debugging;
     private final ServiceSpanCounts services = new ServiceSpanCounts();
     private final boolean takesLogs;
     private final LogRecordCounts logRecords;
-    private final RefusedOrigins refusedOrigins = new RefusedOrigins();
+    private final CorsRefusalLog refusedOrigins = new CorsRefusalLog();
     private final RateLimitedLogger warnings = new RateLimitedLogger(Distributor.class);
-    private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
-    private final Map<TenantId, RateLimiter> logLimiters = RecentTenants.newMap();
+    private final Map<TenantId, RateLimiter> limiters = BoundedTenantMaps.newMap();
+    private final Map<TenantId, RateLimiter> logLimiters = BoundedTenantMaps.newMap();
 
     /**
      * A distributor.
@@ -79,7 +79,7 @@ public final class Distributor {
         this.limits = limits;
         this.retryAfter = config.retryAfterOnResourceExhausted();
         this.metrics = new DistributorMetrics(registry);
-        this.pushes = Outcomes.ofPushes(registry);
+        this.pushes = OutcomeCounter.ofPushes(registry);
         this.debugging = new SpanDebugging(config, registry);
         this.takesLogs = config.exceptionsFromLogs();
         this.logRecords = new LogRecordCounts(registry);
@@ -93,7 +93,7 @@ public final class Distributor {
     }
 
     /** The spans and bytes that each service has sent so far. */
-    public ServiceTotals serviceTotals() {
+    public ReceivedSpanTotals serviceTotals() {
         return services.totals();
     }
 
@@ -105,7 +105,7 @@ public final class Distributor {
         return logRecords;
     }
 
-    RefusedOrigins refusedOrigins() {
+    CorsRefusalLog refusedOrigins() {
         return refusedOrigins;
     }
 
@@ -113,7 +113,7 @@ public final class Distributor {
         return metrics;
     }
 
-    Outcomes pushes() {
+    OutcomeCounter pushes() {
         return pushes;
     }
     /** The counters of a receiver, to pass to {@link #ingest}. */

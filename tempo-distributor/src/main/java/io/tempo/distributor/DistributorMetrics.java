@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.Timer;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.AttributeTruncation;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 final class DistributorMetrics {
 
     private final MeterRegistry registry;
-    private final Map<TenantId, PerTenant> tenants = RecentTenants.newMap();
+    private final Map<TenantId, PerTenant> tenants = BoundedTenantMaps.newMap();
 
     private record PerTenant(Counter ingressBytes, Counter receivedBytes, Counter receivedSpans,
             Counter receivedTraces, DistributionSummary pushBytes, Timer pushDuration) {}
@@ -45,9 +45,9 @@ final class DistributorMetrics {
                 .register(registry);
     }
 
-    /** As {@link Outcomes#addTask}. */
-    Outcomes addTask(String name) {
-        return Outcomes.addTask(name, registry);
+    /** As {@link OutcomeCounter#addTask}. */
+    OutcomeCounter addTask(String name) {
+        return OutcomeCounter.addTask(name, registry);
     }
 
     void ingress(TenantId tenant, int bytes) {

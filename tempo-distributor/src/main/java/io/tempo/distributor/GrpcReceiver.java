@@ -24,10 +24,14 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     private static final Logger log = LoggerFactory.getLogger(GrpcReceiver.class);
 
     private final String limitKey;
-    private final Inlet inlet;
+    private final ReceiverEndpoint inlet;
     private final Executor workers;
 
-    GrpcReceiver(ReceiverSpec.Grpc receiver, Inlet inlet, MemoryAccount budget, Executor workers) {
+    GrpcReceiver(
+            ReceiverSpec.Grpc receiver,
+            ReceiverEndpoint inlet,
+            MemoryAccount budget,
+            Executor workers) {
         super(budget, receiver.server().maxRecvMsgSizeBytes());
         this.limitKey = receiver.key() + ".max_recv_msg_size_mib";
         this.inlet = inlet;

@@ -14,7 +14,7 @@ import io.grpc.Status;
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.BodyDecoder;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
@@ -44,7 +44,7 @@ final class HttpReceiver implements HttpService {
     private final List<ReceiverSpec.HttpFormat> formats;
 
     /** One for each format. */
-    private final List<Inlet> inlets;
+    private final List<ReceiverEndpoint> inlets;
 
     private final MemoryAccount budget;
     private final Executor workers;
@@ -52,7 +52,7 @@ final class HttpReceiver implements HttpService {
     HttpReceiver(
             ReceiverSpec.Http receiver,
             Distributor distributor,
-            WaitingRequests waiting,
+            ThrottledRequestQueue waiting,
             MemoryAccount budget,
             Executor workers) {
         this.config = receiver.server();
@@ -61,7 +61,8 @@ final class HttpReceiver implements HttpService {
         this.inlets =
                 formats.stream()
                         .map(f ->
-                                new Inlet(distributor, receiver, f.transport(), f.wire(), waiting))
+                                new ReceiverEndpoint(
+                                        distributor, receiver, f.transport(), f.wire(), waiting))
                         .toList();
         this.budget = budget;
         this.workers = workers;
@@ -70,12 +71,12 @@ final class HttpReceiver implements HttpService {
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
         if (request.method() != HttpMethod.POST) {
-            return PlainText.of(
+            return PlainTextResponses.of(
                     HttpStatus.METHOD_NOT_ALLOWED,
                     "spans are sent by POST, not " + request.method());
         }
         boolean isPush = !request.isEmpty(); // otherwise a health check
-        Inlet inlet = inlet(request);
+        ReceiverEndpoint inlet = inlet(request);
         if (inlet == null) {
             String known =
                     formats.stream()
@@ -86,7 +87,7 @@ final class HttpReceiver implements HttpService {
             if (isPush) {
                 inlets.getFirst().failed(reason);
             }
-            return PlainText.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
+            return PlainTextResponses.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
         }
         WireFormat format = inlet.format();
         try {
@@ -105,13 +106,13 @@ final class HttpReceiver implements HttpService {
                                         : refuse(refusal(failure, inlet, isPush), format)));
     }
 
-    private RequestException refusal(Throwable failure, Inlet inlet, boolean isPush) {
+    private RequestException refusal(Throwable failure, ReceiverEndpoint inlet, boolean isPush) {
         RequestException refusal =
                 RequestException.of(RequestException.namingLimit(failure, limitKey), log);
         return isPush ? inlet.failed(refusal) : refusal;
     }
 
-    private Inlet inlet(HttpRequest request) {
+    private ReceiverEndpoint inlet(HttpRequest request) {
         for (int i = 0; i < formats.size(); i++) {
             if (formats.get(i).matches(request.headers())) {
                 return inlets.get(i);
@@ -133,7 +134,10 @@ final class HttpReceiver implements HttpService {
     }
 
     private Receipt ingest(
-            ServiceRequestContext ctx, HttpRequest request, RequestBody body, Inlet inlet) {
+            ServiceRequestContext ctx,
+            HttpRequest request,
+            RequestBody body,
+            ReceiverEndpoint inlet) {
         try (body) {
             String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "");
             if (!BodyDecoder.supports(encoding)) {

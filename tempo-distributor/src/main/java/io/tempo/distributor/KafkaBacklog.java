@@ -80,7 +80,7 @@ final class KafkaBacklog {
     }
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(KafkaReceiver.class);
-    private final Inlet inlet;
+    private final ReceiverEndpoint inlet;
     private final Executor workers;
     private final LongSupplier nanoClock;
     private long bytes;
@@ -88,7 +88,7 @@ final class KafkaBacklog {
     /** Tenants take turns: the one that was served last is last. */
     private final LinkedHashMap<TenantId, Queue> queues = new LinkedHashMap<>();
 
-    KafkaBacklog(Inlet inlet, Executor workers, LongSupplier nanoClock) {
+    KafkaBacklog(ReceiverEndpoint inlet, Executor workers, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.workers = workers;
         this.inlet = inlet;

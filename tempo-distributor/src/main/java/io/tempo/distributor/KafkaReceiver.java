@@ -8,14 +8,14 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
-import io.tempo.core.ingest.kafka.LogPositions;
+import io.tempo.core.ingest.kafka.LogPositionCheck;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.model.SizeThresholds;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.distributor.format.OtlpAssembler;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -51,7 +51,7 @@ import java.util.function.LongSupplier;
  * and records that are read again are recognized as retries. A record that can never be stored is
  * skipped, counted and logged, and so are records that Kafka deletes before they are stored. A
  * partition without a commit is read from its beginning; see {@link InitialOffsets}. After Kafka
- * has lost records, reading resumes by the rule of {@link LogPositions}.
+ * has lost records, reading resumes by the rule of {@link LogPositionCheck}.
  *
  * <p>Records that a limit holds back wait in a {@link KafkaBacklog}. With one tenant, their
  * partition is paused; with several, the others read on ({@link TenantOffsets}). The consumer keeps
@@ -81,21 +81,21 @@ final class KafkaReceiver implements AutoCloseable {
                 new Environment(
                         KafkaClients.REAL,
                         System::nanoTime,
-                        SizeSettings.get("commitMetadataLength", 4_000));
+                        SizeThresholds.get("commitMetadataLength", 4_000));
     }
 
     private final String key;
     private final Map<String, Object> settings;
     private final KafkaTopics topics;
     private final KafkaTenants tenants;
-    private final Inlet inlet;
+    private final ReceiverEndpoint inlet;
     private final Executor workers;
     private final Environment environment;
     private final InitialOffsets initialOffsets;
     private final boolean usesEpochs;
     private final Counter deletedRecords;
     private final Counter truncatedRecords;
-    private final Outcomes outcomes;
+    private final OutcomeCounter outcomes;
 
     /** An outage of the brokers can last longer than retries are recognized. */
     private final Map<TopicPartition, FailedCommit> failedCommits = new HashMap<>();
@@ -117,7 +117,7 @@ final class KafkaReceiver implements AutoCloseable {
             String key,
             KafkaReceiverConfig config,
             KafkaTenants tenants,
-            Inlet inlet,
+            ReceiverEndpoint inlet,
             Executor workers,
             Environment environment)
             throws IOException {
@@ -306,14 +306,14 @@ final class KafkaReceiver implements AutoCloseable {
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 // Kafka checks only the consumer's position, which may have gone back for a tenant.
                 OffsetAndMetadata position = offsetsOf(partition, record.offset()).position();
-                if (LogPositions.isReplacement(record, position)) {
+                if (LogPositionCheck.isReplacement(record, position)) {
                     rewind(
                             partition,
                             new OffsetAndMetadata(record.offset(), position.leaderEpoch(), ""));
                     return;
                 }
                 add(partition, record);
-                reached(partition, LogPositions.after(record));
+                reached(partition, LogPositionCheck.after(record));
             }
         }
 
@@ -414,9 +414,9 @@ final class KafkaReceiver implements AutoCloseable {
             OffsetAndMetadata next = new OffsetAndMetadata(positions.position().offset());
             rewind(
                     partition,
-                    LogPositions.intactUpTo(
+                    LogPositionCheck.intactUpTo(
                             next,
-                            LogPositions.divergence(e, partition).filter(_ -> usesEpochs),
+                            LogPositionCheck.divergence(e, partition).filter(_ -> usesEpochs),
                             consumer.endOffsets(Set.of(partition), BROKER_TIME).get(partition)));
         }
 
@@ -451,7 +451,7 @@ final class KafkaReceiver implements AutoCloseable {
                     key,
                     partition,
                     stored.next(),
-                    LogPositions.describeResumption(intact));
+                    LogPositionCheck.describeResumption(intact));
             countUnstored(partition, intact.offset());
             backlog.remove(Set.of(partition));
             resume(partition, stored.truncate(intact));

@@ -5,10 +5,10 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.tempo.core.config.ReceiversConfig;
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.ListenAddress;
 import io.tempo.core.server.ListenerTls;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.ServerDefaults;
 import io.tempo.core.server.Timeouts;
 
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class ReceiverServers {
     }
 
     /** A server without routes. {@link HttpReceiver} applies {@code read_timeout}. */
-    static ServerBuilder http(ReceiverSpec.Http receiver, Gate gate) throws IOException {
+    static ServerBuilder http(ReceiverSpec.Http receiver, AuthGate gate) throws IOException {
         ReceiversConfig.Http config = receiver.server();
         return builder(config.endpoint(), tls(receiver, config.tls()), gate)
                 .requestTimeout(Timeouts.atMostLongest(config.writeTimeout()))
@@ -47,7 +47,7 @@ final class ReceiverServers {
     }
 
     /** A server without routes. */
-    static ServerBuilder grpc(ReceiverSpec.Grpc receiver, Gate gate) throws IOException {
+    static ServerBuilder grpc(ReceiverSpec.Grpc receiver, AuthGate gate) throws IOException {
         ReceiversConfig.Grpc config = receiver.server();
         ServerBuilder server =
                 builder(config.endpoint(), tls(receiver, config.tls()), gate)
@@ -62,8 +62,8 @@ final class ReceiverServers {
         return server;
     }
 
-    private static ServerBuilder builder(String endpoint, ListenerTls tls, Gate gate) {
-        return Servers.builder(ListenAddress.of(endpoint), tls, gate, STOP_TIME)
+    private static ServerBuilder builder(String endpoint, ListenerTls tls, AuthGate gate) {
+        return ServerDefaults.builder(ListenAddress.of(endpoint), tls, gate, STOP_TIME)
                 .maxRequestLength(0)
                 .http1MaxChunkSize(PIECE_BYTES)
                 .childChannelOption(

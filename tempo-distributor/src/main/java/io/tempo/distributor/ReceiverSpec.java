@@ -171,7 +171,7 @@ sealed interface ReceiverSpec {
     private static void addJaeger(
             String name, ReceiversConfig.JaegerProtocols jaeger, List<ReceiverSpec> all) {
         String prefix = name + ".protocols.";
-        WireFormat request = new ConvertedFormat(JaegerProtobuf.REQUEST, false);
+        WireFormat request = new ZipkinOrJaegerFormat(JaegerProtobuf.REQUEST, false);
         String method = "/jaeger.api_v2.CollectorService/PostSpans";
         jaeger.grpc().ifPresent(grpc -> all.add(new Grpc(prefix + "grpc", grpc, method, request)));
         List<HttpFormat> batch =
@@ -193,21 +193,26 @@ sealed interface ReceiverSpec {
     private static ReceiverSpec udp(
             String prefix, String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
         return new Udp(
-                prefix + protocol, udp, "udp_" + protocol, new ConvertedFormat(decoder, false));
+                prefix + protocol,
+                udp,
+                "udp_" + protocol,
+                new ZipkinOrJaegerFormat(decoder, false));
     }
 
     private static WireFormat http(SpanDecoder decoder) {
-        return new ConvertedFormat(decoder, true);
+        return new ZipkinOrJaegerFormat(decoder, true);
     }
 
     private static ReceiverSpec kafka(String name, KafkaReceiverConfig kafka) {
         WireFormat wire =
                 switch (kafka.effectiveEncoding()) {
                     case "otlp_json" -> new OtlpJsonFormat();
-                    case "jaeger_proto" -> new ConvertedFormat(JaegerProtobuf.SPAN, false);
-                    case "zipkin_proto" -> new ConvertedFormat(new ZipkinProtobuf(false), false);
-                    case "zipkin_json" -> new ConvertedFormat(new ZipkinJson(false, false), false);
-                    case "zipkin_thrift" -> new ConvertedFormat(new ZipkinThrift(), false);
+                    case "jaeger_proto" -> new ZipkinOrJaegerFormat(JaegerProtobuf.SPAN, false);
+                    case "zipkin_proto" ->
+                            new ZipkinOrJaegerFormat(new ZipkinProtobuf(false), false);
+                    case "zipkin_json" ->
+                            new ZipkinOrJaegerFormat(new ZipkinJson(false, false), false);
+                    case "zipkin_thrift" -> new ZipkinOrJaegerFormat(new ZipkinThrift(), false);
                     default -> new OtlpProtobufFormat();
                 };
         return new Kafka(name, kafka, wire);

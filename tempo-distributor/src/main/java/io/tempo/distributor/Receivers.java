@@ -10,11 +10,11 @@ import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.CrossOrigin;
-import io.tempo.core.server.Gate;
-import io.tempo.core.server.NotFound;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.AuthGate;
+import io.tempo.core.server.CorsDecorator;
+import io.tempo.core.server.NotFoundResponse;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.ServerDefaults;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,9 +49,9 @@ public final class Receivers implements AutoCloseable {
     private final List<InetSocketAddress> udpAddresses = new ArrayList<>();
 
     private final Distributor distributor;
-    private final Gate gate;
+    private final AuthGate gate;
     private final MemoryAccount budget;
-    private final WaitingRequests waiting;
+    private final ThrottledRequestQueue waiting;
 
     /**
      * Receivers that store nothing until {@link #start}.
@@ -59,11 +59,11 @@ public final class Receivers implements AutoCloseable {
      * @param gate checks requests and finds their tenants
      * @param budget bytes of request bodies held at the same time
      */
-    public Receivers(Distributor distributor, Gate gate, MemoryAccount budget) {
+    public Receivers(Distributor distributor, AuthGate gate, MemoryAccount budget) {
         this.distributor = distributor;
         this.gate = gate;
         this.budget = budget;
-        this.waiting = new WaitingRequests(budget.limit() / 2);
+        this.waiting = new ThrottledRequestQueue(budget.limit() / 2);
     }
 
     /**
@@ -124,8 +124,8 @@ public final class Receivers implements AutoCloseable {
         builder.service(
                 http.route(),
                 new HttpReceiver(http, distributor, waiting, budget, workers)
-                        .decorate(Access.WRITE)
-                        .decorate(CrossOrigin.forSpans(http.server().cors()))
+                        .decorate(RoutePermission.WRITE)
+                        .decorate(CorsDecorator.forSpans(http.server().cors()))
                         .decorate(distributor.refusedOrigins().observer(http)));
     }
 
@@ -139,10 +139,10 @@ public final class Receivers implements AutoCloseable {
     }
 
     private void addMethod(ReceiverSpec.Grpc grpc, ServerBuilder builder) {
-        Inlet inlet = new Inlet(distributor, grpc, "grpc", grpc.wire(), waiting);
+        ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, grpc, "grpc", grpc.wire(), waiting);
         builder.service(
                 grpc.method(),
-                new GrpcReceiver(grpc, inlet, budget, workers).decorate(Access.WRITE));
+                new GrpcReceiver(grpc, inlet, budget, workers).decorate(RoutePermission.WRITE));
     }
 
     private void listen(ReceiverSpec receiver, ServerBuilder builder, boolean hasOtherPaths)
@@ -153,22 +153,22 @@ public final class Receivers implements AutoCloseable {
                             ? ": this port receives spans at " + http.route().replaceFirst("^exact:", "")
                             : ": this port receives spans over gRPC";
             HttpService notFound = (ctx, request) -> notFound(request, advice);
-            builder.serviceUnder("/", Access.OPEN.apply(notFound));
+            builder.serviceUnder("/", RoutePermission.OPEN.apply(notFound));
         }
         Server server = builder.build();
         servers.add(server);
-        ports.put(receiver.name(), Servers.start(server));
+        ports.put(receiver.name(), ServerDefaults.start(server));
     }
 
     private HttpResponse notFound(HttpRequest request, String advice) {
-        return OtherSignals.answer(request.headers(), distributor)
-                .orElseGet(() -> NotFound.answer(request.headers(), advice).toHttpResponse());
+        return UnsupportedSignalHandler.answer(request.headers(), distributor)
+                .orElseGet(() -> NotFoundResponse.answer(request.headers(), advice).toHttpResponse());
     }
 
     private void start(ReceiverSpec.Udp udp, boolean multitenancy) throws IOException {
         Optional<TenantId> tenant = tenant(udp, udp.socket().tenant(), multitenancy);
         if (tenant.isPresent()) {
-            Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire(), waiting);
+            ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, udp, udp.transport(), udp.wire(), waiting);
             UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), inlet, budget);
             others.add(receiver);
             ports.put(udp.name(), receiver.address().getPort());
@@ -181,7 +181,7 @@ public final class Receivers implements AutoCloseable {
                 new KafkaTenants(
                         kafka.key(), kafka.consumer(), multitenancy, gate.requiresTokens());
         if (!tenants.isEmpty()) {
-            Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire(), waiting);
+            ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, kafka, "kafka", kafka.wire(), waiting);
             KafkaReceiver.Environment real = KafkaReceiver.Environment.REAL;
             others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet, workers, real).start());
         }
@@ -226,7 +226,7 @@ public final class Receivers implements AutoCloseable {
     @Override
     public void close() {
         waiting.stop();
-        Servers.stop(servers);
+        ServerDefaults.stop(servers);
         for (AutoCloseable receiver : others) {
             try {
                 receiver.close();

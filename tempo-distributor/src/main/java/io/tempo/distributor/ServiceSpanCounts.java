@@ -10,7 +10,7 @@ import com.google.common.base.Ascii;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.distributor.ServiceTotals.Service;
+import io.tempo.distributor.ReceivedSpanTotals.Service;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -42,8 +42,8 @@ final class ServiceSpanCounts {
         volatile long lastLogsMillis;
         volatile Refusal lastRefusal;
 
-        ServiceTotals.Counts totals() {
-            return new ServiceTotals.Counts(received.sum(), bytes.sum(), refused.sum());
+        ReceivedSpanTotals.Counts totals() {
+            return new ReceivedSpanTotals.Counts(received.sum(), bytes.sum(), refused.sum());
         }
 
         void writeTo(ObjectNode json) {
@@ -66,8 +66,8 @@ final class ServiceSpanCounts {
 
     private final Instant since = Instant.ofEpochMilli(System.currentTimeMillis());
     private final Counts total = new Counts();
-    private final Map<TenantId, Counts> tenants = RecentTenants.newMap();
-    private ServiceTotals lastTotals = ServiceTotals.NONE;
+    private final Map<TenantId, Counts> tenants = BoundedTenantMaps.newMap();
+    private ReceivedSpanTotals lastTotals = ReceivedSpanTotals.NONE;
     private final Cache<Service, Counts> services =
             Caffeine.newBuilder().maximumSize(MAX_SERVICES).executor(Runnable::run).build();
 
@@ -146,7 +146,7 @@ final class ServiceSpanCounts {
             }
         }
 
-        /** The message is for the sender, and the reason is {@link ServiceTotals.Tenant}'s. */
+        /** The message is for the sender, and the reason is {@link ReceivedSpanTotals.Tenant}'s. */
         void refusedAll(String message, String reason) {
             for (int r = 0; r < spans.length; r++) {
                 refuse(counts[r], spans[r], message);
@@ -186,20 +186,21 @@ final class ServiceSpanCounts {
     }
 
     /** A snapshot, which is reused while no spans arrive. */
-    synchronized ServiceTotals totals() {
+    synchronized ReceivedSpanTotals totals() {
         long spans = total.received.sum();
         long refused = total.refused.sum();
         if (spans != lastTotals.spans() || refused != lastTotals.refusedSpans()) {
-            Map<Service, ServiceTotals.Counts> all = new HashMap<>();
+            Map<Service, ReceivedSpanTotals.Counts> all = new HashMap<>();
             services.asMap().forEach((service, of) -> all.put(service, of.totals()));
-            Map<String, ServiceTotals.Tenant> byTenant = new HashMap<>();
+            Map<String, ReceivedSpanTotals.Tenant> byTenant = new HashMap<>();
             tenants.forEach((tenant, of) ->
                     byTenant.put(
                             tenant.value(),
-                            new ServiceTotals.Tenant(
+                            new ReceivedSpanTotals.Tenant(
                                     of.totals(),
                                     of.lastRefusal == null ? "" : of.lastRefusal.message)));
-            lastTotals = new ServiceTotals(spans, refused, Map.copyOf(byTenant), Map.copyOf(all));
+            lastTotals =
+                    new ReceivedSpanTotals(spans, refused, Map.copyOf(byTenant), Map.copyOf(all));
         }
         return lastTotals;
     }

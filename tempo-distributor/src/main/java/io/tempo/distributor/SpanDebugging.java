@@ -10,7 +10,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.AttributeKeys;
 import io.tempo.core.otlp.OtlpJsonWriter;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,7 +81,7 @@ final class SpanDebugging {
             TenantId tenant,
             SpanBatch batch,
             IntStream spans) {
-        SpanFields span = new SpanFields(NO_KEYS);
+        SpanFieldReader span = new SpanFieldReader(NO_KEYS);
         span.begin(batch);
         spans.forEach(s -> {
             span.read(s);
@@ -104,7 +104,7 @@ final class SpanDebugging {
     }
 
     private void count(TenantId tenant, SpanBatch batch) {
-        SpanFields span = new SpanFields(NO_KEYS);
+        SpanFieldReader span = new SpanFieldReader(NO_KEYS);
         span.begin(batch);
         String service = "";
         for (int s = 0; s < batch.spanCount(); s++) {

@@ -39,7 +39,7 @@ final class UdpReceiver implements AutoCloseable {
 
     private final ReceiversConfig.Udp config;
     private final TenantId tenant;
-    private final Inlet inlet;
+    private final ReceiverEndpoint inlet;
     private final MemoryAccount budget;
     private final AtomicLong queuedBytes = new AtomicLong();
     private final List<DatagramChannel> channels = new ArrayList<>();
@@ -51,7 +51,11 @@ final class UdpReceiver implements AutoCloseable {
      *
      * @throws IOException naming an address that cannot be used
      */
-    UdpReceiver(ReceiversConfig.Udp config, TenantId tenant, Inlet inlet, MemoryAccount budget)
+    UdpReceiver(
+            ReceiversConfig.Udp config,
+            TenantId tenant,
+            ReceiverEndpoint inlet,
+            MemoryAccount budget)
             throws IOException {
         this.config = config;
         this.tenant = tenant;

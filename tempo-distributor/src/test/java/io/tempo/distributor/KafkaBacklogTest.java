@@ -52,7 +52,9 @@ final class KafkaBacklogTest {
         IngestionLimits limits = new IngestionLimits(1 << 30, 1 << 30, true, 0, 1);
         Distributor distributor =
                 new Distributor(sink, _ -> limits, config, new SimpleMeterRegistry());
-        Inlet inlet = new Inlet(distributor, spec, "kafka", spec.wire(), new WaitingRequests(0));
+        ReceiverEndpoint inlet =
+                new ReceiverEndpoint(
+                        distributor, spec, "kafka", spec.wire(), new ThrottledRequestQueue(0));
         KafkaBacklog backlog = new KafkaBacklog(inlet, Thread::startVirtualThread, () -> 0);
         TenantOffsets offsets = new TenantOffsets(4096, TenantCommit.at(0));
         for (int offset = 0; offset < HEADERS.size(); offset++) {

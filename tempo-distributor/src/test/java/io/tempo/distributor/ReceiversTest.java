@@ -25,8 +25,8 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Gate;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.server.AuthGate;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AfterAll;
@@ -104,7 +104,7 @@ class ReceiversTest {
     }
 
     private Receivers receivers(boolean multitenancy, MemoryAccount memory) throws IOException {
-        Receivers started = new Receivers(distributor, Gate.open(multitenancy), memory);
+        Receivers started = new Receivers(distributor, AuthGate.open(multitenancy), memory);
         started.start(CONFIG.receivers(), multitenancy);
         return started;
     }
@@ -261,7 +261,7 @@ class ReceiversTest {
 
     @Test
     void theLastRefusedOriginsAreInTheStatus() {
-        for (int i = 0; i <= RefusedOrigins.MAX_ORIGINS; i++) {
+        for (int i = 0; i <= CorsRefusalLog.MAX_ORIGINS; i++) {
             fromPage(HttpMethod.OPTIONS, "http://localhost:" + (5000 + i));
         }
         fromPage(HttpMethod.OPTIONS, "http://localhost:5173");
@@ -269,7 +269,7 @@ class ReceiversTest {
         fromPage(HttpMethod.POST, "http://localhost:8080");
 
         JsonNode refused = distributor.status().path("refusedOrigins");
-        assertThat(refused).hasSize(RefusedOrigins.MAX_ORIGINS);
+        assertThat(refused).hasSize(CorsRefusalLog.MAX_ORIGINS);
         assertThat(refused.get(0).path("origin").asText()).isEqualTo("http://localhost:5173");
         assertThat(refused.get(0).path("requests").asInt()).isEqualTo(2);
         assertThat(refused.get(0).path("setting").asText())
@@ -437,7 +437,7 @@ class ReceiversTest {
 
     @Test
     void eachRefusedPushCountsOnceForTheStatus() throws Exception {
-        Outcomes.Counts before = distributor.pushes().counts();
+        OutcomeCounter.Counts before = distributor.pushes().counts();
         post(PROTOBUF, Requests.of(1).toByteArray());
         post(PROTOBUF, new byte[] {1, 2, 3});
         post(JSON, new byte[] {1, 2, 3});
@@ -446,7 +446,7 @@ class ReceiversTest {
         post(PROTOBUF, new byte[0], "Content-Encoding", "unknown");
         post(PROTOBUF, new byte[MAX_BODY + 1]);
 
-        Outcomes.Counts after = distributor.pushes().counts();
+        OutcomeCounter.Counts after = distributor.pushes().counts();
         assertThat(after.succeeded() - before.succeeded()).isOne();
         assertThat(after.failed() - before.failed()).isEqualTo(4);
         assertThat(after.reason()).contains("max_request_body_size");

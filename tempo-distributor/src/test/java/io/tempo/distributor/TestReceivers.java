@@ -5,7 +5,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.distributor.format.FlatSpan;
 
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class TestReceivers implements AutoCloseable {
         Config config = ConfigLoader.fromYaml(yaml);
         boolean multitenancy = config.multitenancyEnabled();
         distributor = new Distributor(sink, tenant -> limits, config.distributor(), registry);
-        receivers = new Receivers(distributor, Gate.open(multitenancy), budget);
+        receivers = new Receivers(distributor, AuthGate.open(multitenancy), budget);
         receivers.start(config.distributor().receivers(), multitenancy);
     }
 

@@ -27,7 +27,7 @@ final class ChildServer {
     /** Followed by the process id of the test's JVM. */
     private static final String FOLDER_PREFIX = "tempo-junit-";
 
-    private static Connection shared;
+    private static TempoConnection shared;
     private static String failure;
 
     private final Path folder;
@@ -83,7 +83,7 @@ final class ChildServer {
      *
      * @throws IllegalStateException with the server's output if it does not start
      */
-    static synchronized Connection shared() {
+    static synchronized TempoConnection shared() {
         if (shared == null && failure == null) {
             try {
                 shared = start(Boolean.getBoolean("tempo.keep"));
@@ -99,12 +99,12 @@ final class ChildServer {
         return shared;
     }
 
-    private static Connection start(boolean keep) throws IOException {
+    private static TempoConnection start(boolean keep) throws IOException {
         ChildServer server = new ChildServer(System.getProperty("tempo.jar"), keep);
         if (!keep) {
             Runtime.getRuntime().addShutdownHook(new Thread(server::stop, "stop-tempo"));
         }
-        Connection connection = server.awaitReady();
+        TempoConnection connection = server.awaitReady();
         if (keep) {
             System.out.printf(
                     "tempo: the UI is at %s and stays up after the tests. To end it, stop process"
@@ -128,7 +128,7 @@ final class ChildServer {
     }
 
     /** Waits for the server's addresses, and stops it if they do not come. */
-    Connection awaitReady() throws IOException {
+    TempoConnection awaitReady() throws IOException {
         long began = System.nanoTime();
         try {
             while (!process.waitFor(50, TimeUnit.MILLISECONDS)
@@ -136,7 +136,7 @@ final class ChildServer {
                 if (Files.exists(addressesFile())) {
                     Properties addresses = new Properties();
                     addresses.load(new StringReader(Files.readString(addressesFile())));
-                    return new Connection(
+                    return new TempoConnection(
                             URI.create(addresses.getProperty("api")),
                             URI.create(addresses.getProperty("otlp.http")),
                             URI.create(addresses.getProperty("otlp.grpc")));

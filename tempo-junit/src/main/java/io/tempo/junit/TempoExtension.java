@@ -24,12 +24,12 @@ import java.util.function.Supplier;
  */
 public final class TempoExtension implements BeforeAllCallback, BeforeEachCallback {
 
-    private final Supplier<Connection> connection;
+    private final Supplier<TempoConnection> connection;
 
     /** Null until JUnit calls the extension. */
     private volatile TestScope scope;
 
-    private TempoExtension(Supplier<Connection> connection) {
+    private TempoExtension(Supplier<TempoConnection> connection) {
         this.connection = connection;
     }
 
@@ -54,7 +54,7 @@ public final class TempoExtension implements BeforeAllCallback, BeforeEachCallba
 
     /** Uses a running Tempo with other ports, such as the mapped ports of a container. */
     public static TempoExtension connect(URI api, URI otlpHttp, URI otlpGrpc) {
-        Connection running = new Connection(api, otlpHttp, otlpGrpc);
+        TempoConnection running = new TempoConnection(api, otlpHttp, otlpGrpc);
         return new TempoExtension(() -> running);
     }
 

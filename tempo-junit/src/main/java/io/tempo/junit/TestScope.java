@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 final class TestScope {
 
-    private final Connection connection;
+    private final TempoConnection connection;
 
     /** Span ids by trace id. */
     private final Map<String, Set<String>> earlier;
@@ -23,7 +23,7 @@ final class TestScope {
     private final Instant began;
 
     /** Begins now. */
-    TestScope(Connection connection) {
+    TestScope(TempoConnection connection) {
         this.connection = connection;
         this.earlier = connection.spanIds();
         this.began = Instant.now().truncatedTo(ChronoUnit.MILLIS);
@@ -50,7 +50,7 @@ final class TestScope {
     }
 
     /** For a trace that began before the test: runs the query again, on the test's spans alone. */
-    private boolean ownSpansMatch(String traceId, Connection.Found found, String query) {
+    private boolean ownSpansMatch(String traceId, TempoConnection.Found found, String query) {
         List<Span> own = trace(traceId).spans();
         if (own.isEmpty() || own.size() >= found.spanCount()) {
             return !own.isEmpty();

@@ -13,6 +13,6 @@ public record Trace(String id, List<Span> spans) {
     /** The trace as a waterfall, one span a line. */
     @Override
     public String toString() {
-        return TraceDrawing.of(this);
+        return AsciiTraceRenderer.of(this);
     }
 }

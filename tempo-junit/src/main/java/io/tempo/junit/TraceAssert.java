@@ -71,10 +71,10 @@ public final class TraceAssert {
         }
         if (ids.size() != count) {
             throw failure(
-                    Diagnosis.traces(count),
+                    MismatchExplainer.traces(count),
                     ids,
                     began,
-                    ids.size() < count ? Diagnosis.of(scope, query) : drawn(ids));
+                    ids.size() < count ? MismatchExplainer.of(scope, query) : drawn(ids));
         }
         return ids.stream().map(scope::trace).toList();
     }
@@ -84,7 +84,7 @@ public final class TraceAssert {
         long began = System.nanoTime();
         List<String> ids = poll(presenceWait, found -> found > 0);
         if (ids.isEmpty()) {
-            throw failure("at least 1 trace", ids, began, Diagnosis.of(scope, query));
+            throw failure("at least 1 trace", ids, began, MismatchExplainer.of(scope, query));
         }
         return ids.stream().map(scope::trace).toList();
     }
@@ -104,7 +104,7 @@ public final class TraceAssert {
         if (!ids.isEmpty()) {
             throw failure("no traces", ids, began, drawn(ids));
         }
-        Diagnosis.checkAbsence(scope, query)
+        MismatchExplainer.checkAbsence(scope, query)
                 .forEach(warning ->
                         System.err.println("tempo: WARNING: " + warning + " (" + query + ")"));
         System.out.println("tempo: no trace matched in " + secondsSince(began) + ": " + query);

@@ -40,7 +40,7 @@ final class TempoExtensionTest {
     static void start() throws IOException {
         assumeTrue(Files.exists(JAR), "the jar is not built yet");
         server = new ChildServer(JAR.toString(), false);
-        Connection running = server.awaitReady();
+        TempoConnection running = server.awaitReady();
         tempo = TempoExtension.connect(running.api(), running.otlpHttp(), running.otlpGrpc());
     }
 

@@ -24,8 +24,8 @@ record BucketSegmentLog(
         BucketLog log,
         TenantId tenant,
         UUID storedBlock,
-        RequestFiles requestFiles,
-        RequestFiles.Entries requests)
+        RequestFingerprintFiles requestFiles,
+        RequestFingerprintFiles.Entries requests)
         implements SegmentLog {
 
     /**
@@ -36,11 +36,12 @@ record BucketSegmentLog(
     static final byte COMMIT = 64;
 
     /** Gives the heads of a tenant their logs. */
-    record Heads(BucketLog log, TenantId tenant, RequestFiles requestFiles) implements Source {
+    record Heads(BucketLog log, TenantId tenant, RequestFingerprintFiles requestFiles)
+            implements Source {
         @Override
         public SegmentLog begin(UUID blockId, Instant now) {
             return new BucketSegmentLog(
-                    log, tenant, blockId, requestFiles, new RequestFiles.Entries());
+                    log, tenant, blockId, requestFiles, new RequestFingerprintFiles.Entries());
         }
     }
 

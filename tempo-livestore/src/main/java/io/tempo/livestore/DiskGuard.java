@@ -1,7 +1,7 @@
 package io.tempo.livestore;
 
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +35,7 @@ final class DiskGuard {
 
         /** Of the disk that has a directory. */
         static FreeSpace of(Path directory) {
-            Disk disk = Disk.of(directory);
+            DiskCapacity disk = DiskCapacity.of(directory);
             return () -> disk.room().usable();
         }
     }

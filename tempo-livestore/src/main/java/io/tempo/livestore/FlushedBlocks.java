@@ -1,7 +1,7 @@
 package io.tempo.livestore;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.peers.Handover;
+import io.tempo.core.peers.BlockHandover;
 import io.tempo.core.storage.ObjectStore;
 
 import java.io.IOException;
@@ -12,7 +12,9 @@ import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 
-/** The blocks that an incarnation has published lately, for its {@link Handover}. Thread-safe. */
+/**
+ * The blocks that an incarnation has published lately, for its {@link BlockHandover}. Thread-safe.
+ */
 final class FlushedBlocks {
     private final ObjectStore store;
     private final UUID incarnation;
@@ -76,7 +78,7 @@ final class FlushedBlocks {
             saved = changes;
             blocks.forEach((block, flush) -> tenants.put(block, flush.tenant));
         }
-        new Handover(tenants, complete).write(store, incarnation);
+        new BlockHandover(tenants, complete).write(store, incarnation);
         savedChanges = saved;
     }
 

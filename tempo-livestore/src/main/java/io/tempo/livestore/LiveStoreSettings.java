@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.config.LiveStoreConfig;
+import io.tempo.core.memory.ConcurrencyBudget;
 import io.tempo.core.memory.UsableProcessors;
-import io.tempo.core.memory.WorkBudget;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,7 +91,7 @@ public record LiveStoreSettings(
                 live.assuredWriters(),
                 live.completeBlockConcurrency().isPresent()
                         ? live.assuredWriters()
-                        : Math.max(live.assuredWriters(), WorkBudget.parallelism(writersBytes(memoryLimitBytes), LEAST_WRITER_BYTES)),
+                        : Math.max(live.assuredWriters(), ConcurrencyBudget.parallelism(writersBytes(memoryLimitBytes), LEAST_WRITER_BYTES)),
                 live.completeBlockTimeout(),
                 live.blockReclaimGrace(),
                 BlockVersion.ofFormat(block.version()),
@@ -129,8 +129,8 @@ public record LiveStoreSettings(
     }
 
     /** A new budget for block writers. */
-    WorkBudget writerBudget() {
-        return new WorkBudget(writersBytes(memoryLimitBytes), maxWriters);
+    ConcurrencyBudget writerBudget() {
+        return new ConcurrencyBudget(writersBytes(memoryLimitBytes), maxWriters);
     }
 
     /** What a writer of some size takes of that budget: so little that the assured writers fit. */

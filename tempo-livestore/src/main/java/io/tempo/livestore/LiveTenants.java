@@ -69,8 +69,8 @@ final class LiveTenants {
 
     /** The next spans are of this section. For the thread that pushes. */
     void begin(Section next) {
-        logs = tenant -> SectionLog.of(next, tenant);
-        tenants.values().forEach(tenant -> tenant.begin(SectionLog.of(next, tenant.id())));
+        logs = tenant -> KafkaSegmentLog.of(next, tenant);
+        tenants.values().forEach(tenant -> tenant.begin(KafkaSegmentLog.of(next, tenant.id())));
     }
 
     /** See {@link LiveTenant#open}. */
@@ -82,7 +82,7 @@ final class LiveTenants {
 
     /** Ends idle traces and cuts old heads. */
     void sweep(Instant now) {
-        HeadAge age = new HeadAge(context.settings().maxBlockDuration(), tenants.size());
+        HeadAgePolicy age = new HeadAgePolicy(context.settings().maxBlockDuration(), tenants.size());
         tenants.values().forEach(tenant -> tenant.sweep(now, age));
     }
 

@@ -4,7 +4,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumn;
-import io.tempo.core.block.DedicatedColumnChoice;
+import io.tempo.core.block.DedicatedColumnChooser;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.index.IndexStore;
@@ -101,7 +101,7 @@ final class LocalBlocks implements AutoCloseable {
     LocalBlock write(
             TenantId tenant,
             Segment segment,
-            DedicatedColumnChoice choice,
+            DedicatedColumnChooser choice,
             boolean indexed,
             Instant now)
             throws IOException {
@@ -154,7 +154,7 @@ final class LocalBlocks implements AutoCloseable {
             TenantPolicy policy,
             TenantId tenant,
             Segment segment,
-            DedicatedColumnChoice choice) {
+            DedicatedColumnChooser choice) {
         List<DedicatedColumn> configured = policy.dedicatedColumns(tenant);
         List<DedicatedColumn> dedicated =
                 configured.isEmpty()

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.DedicatedColumnChoice;
+import io.tempo.core.block.DedicatedColumnChooser;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.files.FileFailure;
@@ -17,8 +17,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.peers.Handover;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.BlockHandover;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -55,15 +55,15 @@ import java.util.stream.Collectors;
  *   <li>Each segment without a commit is rebuilt and uploaded under a new block id, without its
  *       {@code meta.json}. The new block replaces the segment's id, so the old owner leaves the
  *       segment out of answers if it is still running.
- *   <li>The requests of all unpublished segments are written to {@link BucketRequestLists}.
+ *   <li>The requests of all unpublished segments are written to {@link BucketRequestFingerprints}.
  *   <li>The metas of these blocks and of committed ones are proposed as the result, {@code
  *       {"blocks": [meta, …], "lost": [key, …]}}. Only the first proposal counts.
- *   <li>The result's blocks are published, and added to the log's {@link Handover}.
+ *   <li>The result's blocks are published, and added to the log's {@link BlockHandover}.
  * </ol>
  *
  * Every step can be repeated, also by several instances at once. They never write the same file, so
  * their versions and configurations may differ. Downloads and uploaded blocks are kept from one
- * attempt to the next. {@link Leftovers} deletes the log. For one thread.
+ * attempt to the next. {@link FormerMemberCleaner} deletes the log. For one thread.
  *
  * <p>If several members take over at once, each builds blocks, but only the one that finishes first
  * publishes them.
@@ -82,7 +82,7 @@ final class LogTakeover {
     private final BlockList list;
     private final LiveStoreSettings settings;
     private final TenantPolicy policy;
-    private final BucketRequestLists requestLists;
+    private final BucketRequestFingerprints requestLists;
     private final UUID incarnation;
     private final Path scratch;
     private final int parallelism;
@@ -162,7 +162,7 @@ final class LogTakeover {
             LiveStore.Backend backend,
             LiveStoreSettings settings,
             TenantPolicy policy,
-            BucketRequestLists requestLists,
+            BucketRequestFingerprints requestLists,
             UUID incarnation,
             Path scratch,
             int parallelism) {
@@ -211,7 +211,7 @@ final class LogTakeover {
      */
     private boolean mayListLostSpans() throws IOException {
         return !lost.isEmpty()
-                && (lost.stream().anyMatch(what -> !what.startsWith(Peer.FOLDER))
+                && (lost.stream().anyMatch(what -> !what.startsWith(PeerLifecycle.FOLDER))
                         || log.isAbandoned());
     }
 
@@ -270,7 +270,7 @@ final class LogTakeover {
 
     /** Deletes the downloads, and the uploaded blocks if another proposal has won. */
     void cleanUp() throws IOException {
-        LiveStoreFiles.delete(scratch);
+        LiveStoreFileCleaner.delete(scratch);
         Optional<Result> result = uploaded.isEmpty() ? Optional.empty() : decided();
         if (result.isPresent()) {
             Set<UUID> counted =
@@ -327,7 +327,7 @@ final class LogTakeover {
     }
 
     private void writeRequests(UUID id, Index index) throws IOException {
-        RequestFiles.Entries requests = new RequestFiles.Entries();
+        RequestFingerprintFiles.Entries requests = new RequestFingerprintFiles.Entries();
         for (SealedLog.Place place : index.records.getOrDefault(id, List.of())) {
             LogRecord record = place.read();
             if (parse(record) instanceof SegmentRecord.Pushed pushed) {
@@ -365,7 +365,7 @@ final class LogTakeover {
         try (BlockWriter writer =
                 store.create(
                         LocalBlocks.spec(
-                                settings, policy, tenant, segment, new DedicatedColumnChoice()))) {
+                                settings, policy, tenant, segment, new DedicatedColumnChooser()))) {
             writer.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
             // Other members have taken the retries of its last requests, and the log does not say
             // which records were stored for another owner.
@@ -375,9 +375,9 @@ final class LogTakeover {
     }
 
     private void publish(List<BlockMeta> blocks) throws IOException {
-        Optional<Handover> handover = Handover.read(store.objects(), incarnation);
+        Optional<BlockHandover> handover = BlockHandover.read(store.objects(), incarnation);
         Map<UUID, TenantId> published =
-                new LinkedHashMap<>(handover.map(Handover::blocks).orElse(Map.of()));
+                new LinkedHashMap<>(handover.map(BlockHandover::blocks).orElse(Map.of()));
         // A block that was published before may have been compacted or deleted since.
         Concurrently.forEach(
                 blocks.stream().filter(meta -> !published.containsKey(meta.blockId())).toList(),
@@ -385,7 +385,7 @@ final class LogTakeover {
                 this::publish);
         if (handover.isPresent()) {
             blocks.forEach(meta -> published.put(meta.blockId(), new TenantId(meta.tenantId())));
-            new Handover(published, true).write(store.objects(), incarnation);
+            new BlockHandover(published, true).write(store.objects(), incarnation);
         }
     }
 

@@ -11,13 +11,13 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.Member;
-import io.tempo.core.peers.PeerStore;
+import io.tempo.core.peers.PeerLocalSpans;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.livestore.bucketlog.BucketLog;
-import io.tempo.livestore.bucketlog.LogPacing;
 import io.tempo.livestore.bucketlog.LogStoreCheck;
+import io.tempo.livestore.bucketlog.LogWriteScheduling;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +43,8 @@ import java.util.function.Predicate;
  * its incarnation. With {@code peers.log: bucket}, each incarnation has a {@link LiveStore} of its
  * own, whose files are only a cache. Thread-safe.
  */
-public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartitions, AutoCloseable {
+public final class PeerLiveStore
+        implements PeerLocalSpans, SpanSink, RecentPartitions, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLiveStore.class);
     private static final int PARALLEL_REQUESTS = 32;
 
@@ -61,9 +62,9 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private final Counter takeovers;
     private final Counter failedTakeovers;
     private final Counter lostObjects;
-    private final Leftovers leftovers;
-    private final BucketRequestLists requestLists;
-    private final UnstoredAge unstoredAge;
+    private final FormerMemberCleaner leftovers;
+    private final BucketRequestFingerprints requestLists;
+    private final UnflushedDataAge unstoredAge;
     private final Set<UUID> hurried = new HashSet<>();
 
     /** Takeovers that have begun. For the thread of takeovers. */
@@ -87,7 +88,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             PeersConfig.Log log,
             Path scratch,
             Duration keptAfterCopy,
-            LogPacing pacing,
+            LogWriteScheduling pacing,
             Duration drainTime,
             int parallelRequests,
             boolean timers,
@@ -100,7 +101,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                     log,
                     scratch,
                     keptAfterCopy,
-                    LogPacing.every(logInterval),
+                    LogWriteScheduling.every(logInterval),
                     LiveStore.STOP_TIME,
                     PARALLEL_REQUESTS,
                     true,
@@ -127,11 +128,12 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         this.metrics = metrics;
         this.takeovers = metrics.counter("tempo_peers_takeovers_total");
         this.failedTakeovers = metrics.counter("tempo_peers_failed_takeovers_total");
-        this.leftovers = new Leftovers(backend.store().objects(), options.parallelRequests);
+        this.leftovers =
+                new FormerMemberCleaner(backend.store().objects(), options.parallelRequests);
         this.requestLists =
-                new BucketRequestLists(
+                new BucketRequestFingerprints(
                         backend.store().objects(), options.parallelRequests, options.nanoTime);
-        this.unstoredAge = new UnstoredAge(options.nanoTime);
+        this.unstoredAge = new UnflushedDataAge(options.nanoTime);
         this.lostObjects = metrics.counter("tempo_peers_log_lost_objects_total");
     }
 
@@ -144,7 +146,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     public void begin(UUID id, RecentRequests requests) throws IOException {
         boolean inBucket = options.log == PeersConfig.Log.BUCKET;
         if (current == null) {
-            LiveStoreFiles.delete(options.scratch);
+            LiveStoreFileCleaner.delete(options.scratch);
             if (inBucket) {
                 LogStoreCheck.run(backend.store().objects());
                 flushLocalLog();
@@ -165,9 +167,9 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
-                                ? new StoreMode.LogInBucket(
+                                ? new LiveStoreMode.LogInBucket(
                                         options.keptAfterCopy, flushed, log.get(), id, requestLists)
-                                : new StoreMode.LocalLog(options.keptAfterCopy, flushed),
+                                : new LiveStoreMode.LocalLog(options.keptAfterCopy, flushed),
                         metrics);
         try {
             store.start(requests);
@@ -182,7 +184,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     @Override
     public void restoreRequests(Set<UUID> members, RecentRequests requests) throws IOException {
-        requestLists.restore(members, RequestFiles.Listener.restoring(requests, clock));
+        requestLists.restore(members, RequestFingerprintFiles.Listener.restoring(requests, clock));
     }
 
     /** Keeps all replicas from restoring the requests in a tenant's stored blocks. */
@@ -195,7 +197,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         return unstoredAge.of(current.store);
     }
 
-    private LiveStore create(LiveStoreSettings where, StoreMode mode, MeterRegistry registry) {
+    private LiveStore create(LiveStoreSettings where, LiveStoreMode mode, MeterRegistry registry) {
         return new LiveStore(
                 where,
                 policy,
@@ -214,7 +216,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private void flushLocalLog() throws IOException {
         // A log that does not fit into memory takes several rounds.
         for (int round = 0; round < LEFTOVER_ROUNDS; round++) {
-            LiveStore local = create(settings, new StoreMode.Alone(), new SimpleMeterRegistry());
+            LiveStore local =
+                    create(settings, new LiveStoreMode.Alone(), new SimpleMeterRegistry());
             try {
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {
@@ -233,7 +236,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private void discard(Incarnation fenced) throws IOException {
         fenced.store.abandon();
         fenced.store.removeGauges();
-        LiveStoreFiles.delete(directory(fenced.id));
+        LiveStoreFileCleaner.delete(directory(fenced.id));
     }
 
     /** Stores spans, which are durable only after {@link #syncLog}. */
@@ -441,7 +444,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         now.flushed.saveComplete();
         if (now.log.isEmpty()) {
             // The files are deleted with the local blocks, since no redaction could reach them.
-            RequestFiles files = now.store.requestFiles();
+            RequestFingerprintFiles files = now.store.requestFiles();
             Concurrently.forEach(
                     List.copyOf(files.blocks().entrySet()),
                     options.parallelRequests,
@@ -461,13 +464,13 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     @Override
     public void deleteLocalBlocks() throws IOException {
-        LiveStoreFiles.delete(options.scratch);
+        LiveStoreFileCleaner.delete(options.scratch);
         deleteFilesOfStoredBlocks();
     }
 
     private void deleteFilesOfStoredBlocks() throws IOException {
-        LiveStoreFiles.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
-        LiveStoreFiles.delete(settings.walPath().resolve(RequestFiles.FOLDER));
+        LiveStoreFileCleaner.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
+        LiveStoreFileCleaner.delete(settings.walPath().resolve(RequestFingerprintFiles.FOLDER));
     }
 
     /** Stops at once; spans that are in no stored block remain in the log. */

@@ -34,8 +34,8 @@ final class Recovery {
     private final LiveContext context;
     private final LocalBlocks blocks;
     private final LiveTenants tenants;
-    private final FinishedLogs finishedLogs;
-    private final RequestFiles requestFiles;
+    private final FinishedLogCleaner finishedLogs;
+    private final RequestFingerprintFiles requestFiles;
     private final Replay replay;
 
     /** Files of the log that had no room in memory at start, oldest first. */
@@ -60,16 +60,16 @@ final class Recovery {
             LiveContext context,
             LocalBlocks blocks,
             LiveTenants tenants,
-            FinishedLogs finishedLogs,
-            RequestFiles requestFiles,
-            StoreMode mode)
+            FinishedLogCleaner finishedLogs,
+            RequestFingerprintFiles requestFiles,
+            LiveStoreMode mode)
             throws IOException {
         this.requestFiles = requestFiles;
         this.context = context;
         this.blocks = blocks;
         this.tenants = tenants;
         this.finishedLogs = finishedLogs;
-        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs, requestFiles, mode instanceof StoreMode.AmongPeers);
+        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs, requestFiles, mode instanceof LiveStoreMode.AmongPeers);
     }
 
     /**
@@ -78,7 +78,7 @@ final class Recovery {
      * @param stored the blocks in object storage
      * @param requests is told of the requests that are stored
      */
-    synchronized void begin(BlockList stored, RequestFiles.Listener requests) throws IOException {
+    synchronized void begin(BlockList stored, RequestFingerprintFiles.Listener requests) throws IOException {
         Set<UUID> finished = restoreBlocks();
         inherited.addAll(finished);
         for (Replay.LogFile log : replay.files()) {
@@ -100,7 +100,7 @@ final class Recovery {
     }
 
     /** A log that is replayed may be damaged, so only its own records tell what it has. */
-    private void restoreRequests(BiPredicate<TenantId, UUID> exists, RequestFiles.Listener requests) throws IOException {
+    private void restoreRequests(BiPredicate<TenantId, UUID> exists, RequestFingerprintFiles.Listener requests) throws IOException {
         Set<UUID> replayed = new HashSet<>();
         waitingLogs.forEach(log -> replayed.add(log.blockId()));
         requestFiles.restore((tenant, block) -> !replayed.contains(block) && exists.test(tenant, block), requests);
@@ -236,7 +236,7 @@ final class Recovery {
         }
         if (!restoreSegment(log)) {
             LOG.info("{} is too large for this heap, and is read in several passes", log.path());
-            replayedSpans += new OversizedLog(context, replay, log).complete(blocks, tenants);
+            replayedSpans += new OversizedLogConverter(context, replay, log).complete(blocks, tenants);
         }
         finishedLogs.replayed(log.blockId());
         replayedFiles++;

@@ -43,8 +43,8 @@ final class Replay {
     private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
 
     private final LiveStoreMetrics metrics;
-    private final FinishedLogs finished;
-    private final RequestFiles requestFiles;
+    private final FinishedLogCleaner finished;
+    private final RequestFingerprintFiles requestFiles;
     private final boolean hasPossibleDuplicates;
     private final List<LogFile> files = new ArrayList<>();
 
@@ -69,7 +69,7 @@ final class Replay {
         }
     }
 
-    private Replay(LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles, boolean hasPossibleDuplicates) {
+    private Replay(LiveStoreMetrics metrics, FinishedLogCleaner finished, RequestFingerprintFiles requestFiles, boolean hasPossibleDuplicates) {
         this.hasPossibleDuplicates = hasPossibleDuplicates;
         this.requestFiles = requestFiles;
         this.metrics = metrics;
@@ -82,7 +82,7 @@ final class Replay {
      * @param finished deletes them when the segments are blocks
      * @param hasPossibleDuplicates true for a replica, whose retries others may have taken while it was down
      */
-    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles, boolean hasPossibleDuplicates)
+    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogCleaner finished, RequestFingerprintFiles requestFiles, boolean hasPossibleDuplicates)
             throws IOException {
         Replay replay = new Replay(metrics, finished, requestFiles, hasPossibleDuplicates);
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
@@ -154,7 +154,7 @@ final class Replay {
                 new Segment(
                         file.blockId(),
                         file.created(),
-                        OwnLog.replayed(file.blockId(), file.path(), finished, requestFiles));
+                        LocalSegmentLog.replayed(file.blockId(), file.path(), finished, requestFiles));
         segment.hasPossibleDuplicates = hasPossibleDuplicates;
         segment.carriedFrom.addAll(file.carriedFrom());
         Set<TraceId> elsewhere = carriedOut.getOrDefault(file.blockId(), Set.of());
@@ -188,7 +188,7 @@ final class Replay {
     }
 
     /** Reports the requests in a file, whose spans {@link #read} is going to bring back. */
-    static void readRequests(LogFile file, RequestFiles.Listener listener) throws IOException {
+    static void readRequests(LogFile file, RequestFingerprintFiles.Listener listener) throws IOException {
         try (WalReader reader = new WalReader(file.path(), file.name())) {
             for (WalRecord r = reader.next(t -> true); r != null; r = reader.next(t -> true)) {
                 if (SegmentRecord.parse(r.type(), r.details()) instanceof SegmentRecord.Pushed pushed) {

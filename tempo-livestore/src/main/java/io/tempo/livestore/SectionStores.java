@@ -87,7 +87,7 @@ public final class SectionStores implements AutoCloseable {
     /** As {@link #start}, but sweeps only when it is told to. */
     synchronized void open() throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", lockedDirectory);
-        LiveStoreFiles.delete(context.settings().walPath());
+        LiveStoreFileCleaner.delete(context.settings().walPath());
         blocks =
                 new LocalBlocks(
                         context.settings(),

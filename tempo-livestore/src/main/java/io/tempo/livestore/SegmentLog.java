@@ -15,13 +15,14 @@ import java.util.function.Supplier;
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
  * log, its records in the log in the bucket, or a section of the span log. Appends are guarded by
- * the tenant's lock; all else is thread-safe. Only an {@link OwnLog} has a file to sync, close and
- * delete.
+ * the tenant's lock; all else is thread-safe. Only an {@link LocalSegmentLog} has a file to sync,
+ * close and delete.
  */
-sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, SegmentLog.Sealed {
+sealed interface SegmentLog
+        permits LocalSegmentLog, KafkaSegmentLog, BucketSegmentLog, SegmentLog.Sealed {
 
     /** Gives the heads of one tenant their logs. Thread-safe. */
-    sealed interface Source permits OwnLog.Files, SectionLog, BucketSegmentLog.Heads {
+    sealed interface Source permits LocalSegmentLog.Files, KafkaSegmentLog, BucketSegmentLog.Heads {
 
         /**
          * The log of a new head.

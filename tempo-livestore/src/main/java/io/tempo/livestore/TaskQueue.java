@@ -1,7 +1,7 @@
 package io.tempo.livestore;
 
-import io.tempo.core.memory.WorkBudget;
-import io.tempo.core.storage.ThreadPools;
+import io.tempo.core.memory.ConcurrencyBudget;
+import io.tempo.core.storage.ThreadPoolShutdown;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,14 +24,14 @@ final class TaskQueue {
 
     private record Task(long heapBytes, Runnable work) {}
 
-    private final WorkBudget budget;
+    private final ConcurrencyBudget budget;
     private final ExecutorService threads;
     private final Deque<Task> small = new ArrayDeque<>();
     private final Deque<Task> large = new ArrayDeque<>();
     private boolean smallIsNext;
     private int pending;
 
-    TaskQueue(String name, WorkBudget budget) {
+    TaskQueue(String name, ConcurrencyBudget budget) {
         this.budget = budget;
         threads =
                 Executors.newFixedThreadPool(
@@ -59,7 +59,7 @@ final class TaskQueue {
     }
 
     private void run(Task task) {
-        try (WorkBudget.Grant _ = budget.acquire(task.heapBytes())) {
+        try (ConcurrencyBudget.Grant _ = budget.acquire(task.heapBytes())) {
             task.work().run();
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
@@ -101,6 +101,6 @@ final class TaskQueue {
     /** Takes no more tasks, and interrupts those that run. */
     void close() {
         threads.shutdownNow();
-        ThreadPools.awaitEnd(threads, LOG, "the writing or copying of a block");
+        ThreadPoolShutdown.awaitEnd(threads, LOG, "the writing or copying of a block");
     }
 }

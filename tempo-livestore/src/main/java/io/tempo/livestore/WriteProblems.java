@@ -2,7 +2,7 @@ package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 
 import java.util.EnumMap;
 import java.util.Locale;
@@ -26,12 +26,12 @@ final class WriteProblems {
         }
     }
 
-    private final Map<Step, Outcomes> steps = new EnumMap<>(Step.class);
+    private final Map<Step, OutcomeCounter> steps = new EnumMap<>(Step.class);
 
     WriteProblems(MeterRegistry registry) {
         for (Step step : Step.values()) {
             String name = "live-store-" + step.name().toLowerCase(Locale.ROOT);
-            steps.put(step, Outcomes.addTask(name, registry));
+            steps.put(step, OutcomeCounter.addTask(name, registry));
         }
     }
 
@@ -53,6 +53,6 @@ final class WriteProblems {
 
     /** Ends the problems of a live-store that has stopped; a replica may start another. */
     void clear() {
-        steps.values().forEach(Outcomes::succeeded);
+        steps.values().forEach(OutcomeCounter::succeeded);
     }
 }

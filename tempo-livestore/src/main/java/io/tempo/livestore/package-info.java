@@ -26,7 +26,7 @@
  * </ul>
  *
  * <p>Memory: {@code LiveMemory} counts segments and all else that grows with tenants or local
- * blocks; {@code Capacity} refuses what has no room; {@code HeadSize} and {@code HeadAge} decide
+ * blocks; {@code IngestAdmissionControl} refuses what has no room; {@code HeadSizePolicy} and {@code HeadAgePolicy} decide
  * when a head is cut.
  *
  * <p>Unlike Tempo's, a live store here searches what was received a moment ago, takes no

@@ -124,7 +124,7 @@ public final class LiveStoreKit implements AutoCloseable {
                         clock,
                         registry,
                         new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, timers),
-                        new StoreMode.Alone());
+                        new LiveStoreMode.Alone());
         return this;
     }
 

@@ -11,7 +11,7 @@ import com.google.common.primitives.Bytes;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
@@ -499,7 +499,7 @@ class LiveStoreTest {
     private static byte[] logRecords(byte[] spans) throws IOException {
         TracesData.Builder records = TracesData.parseFrom(spans).toBuilder();
         records.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilderList()
-                .forEach(span -> span.setName(LoggedExceptions.SPAN_NAME));
+                .forEach(span -> span.setName(LogRecordSpans.SPAN_NAME));
         return records.build().toByteArray();
     }
 

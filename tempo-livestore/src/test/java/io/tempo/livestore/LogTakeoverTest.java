@@ -11,15 +11,15 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.peers.Handover;
+import io.tempo.core.peers.BlockHandover;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.livestore.bucketlog.BucketLog;
-import io.tempo.livestore.bucketlog.LogPacing;
 import io.tempo.livestore.bucketlog.LogRecord;
+import io.tempo.livestore.bucketlog.LogWriteScheduling;
 import io.tempo.livestore.bucketlog.SealedLog;
 
 import org.junit.jupiter.api.Test;
@@ -55,7 +55,7 @@ final class LogTakeoverTest {
             new BucketLog(
                     objects,
                     incarnation,
-                    new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run, 4),
+                    new LogWriteScheduling(Duration.ZERO, Duration.ZERO, Runnable::run, 4),
                     new SimpleMeterRegistry());
 
     /** The block that the former owner has made of the segment. */
@@ -88,7 +88,7 @@ final class LogTakeoverTest {
                 LiveStoreSettings.of(
                         CONFIG.liveStore(), CONFIG.storage().trace().block(), MEMORY_BYTES),
                 FixedPolicy.NO_LIMITS,
-                new BucketRequestLists(objects, 1, () -> 0),
+                new BucketRequestFingerprints(objects, 1, () -> 0),
                 incarnation,
                 Files.createTempDirectory(folder, "scratch"),
                 1);
@@ -176,7 +176,8 @@ final class LogTakeoverTest {
                                             1)
                                     .withReplaces(List.of(segment)));
             case "listed" -> list.add(TENANT, own);
-            default -> new Handover(Map.of(segment, TENANT), false).write(objects, incarnation);
+            default ->
+                    new BlockHandover(Map.of(segment, TENANT), false).write(objects, incarnation);
         }
 
         assertThat(run(takeover()).lost()).isEmpty();
@@ -195,12 +196,12 @@ final class LogTakeoverTest {
     @Test
     void aHandoverIsCompletedWithTheNewBlocks() throws IOException {
         commit();
-        new Handover(Map.of(), false).write(objects, incarnation);
+        new BlockHandover(Map.of(), false).write(objects, incarnation);
 
         run(takeover());
 
-        assertThat(Handover.read(objects, incarnation))
-                .contains(new Handover(Map.of(segment, TENANT), true));
+        assertThat(BlockHandover.read(objects, incarnation))
+                .contains(new BlockHandover(Map.of(segment, TENANT), true));
     }
 
     /** It would lack the blocks that the former owner has published, and others would not poll. */
@@ -210,7 +211,7 @@ final class LogTakeoverTest {
 
         run(takeover());
 
-        assertThat(Handover.read(objects, incarnation)).isEmpty();
+        assertThat(BlockHandover.read(objects, incarnation)).isEmpty();
     }
 
     @Test

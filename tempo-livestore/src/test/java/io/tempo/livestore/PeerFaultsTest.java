@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.peers.LeaseWatch;
+import io.tempo.core.peers.NonPeerDetector;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.lease.Lease;
@@ -313,7 +313,7 @@ class PeerFaultsTest {
 
     @Test
     void theLeaseOfAMemberOrOfAKilledProcessMakesNoAnswerPartial() throws IOException {
-        Lease lease = takeLease("host-1" + LeaseWatch.MEMBER_SUFFIX);
+        Lease lease = takeLease("host-1" + NonPeerDetector.MEMBER_SUFFIX);
         Instance instance = peers.start(BUCKET);
         assertThat(instance.query().missing()).isEmpty();
         lease.close();

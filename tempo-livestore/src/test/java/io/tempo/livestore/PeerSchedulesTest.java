@@ -3,7 +3,7 @@ package io.tempo.livestore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.config.PeersConfig.Log;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
 import io.tempo.livestore.SimulatedPeers.Answer;
@@ -99,7 +99,7 @@ class PeerSchedulesTest {
             }
             slots.forEach(instance -> assertThat(instance.leave()).as("leaves in order").isTrue());
             peers.assertExact(peers.stored());
-            assertThat(Peer.hasMembers(peers.bucket)).isFalse();
+            assertThat(PeerLifecycle.hasMembers(peers.bucket)).isFalse();
             for (Instance stranger : strangers) {
                 assertThat(stranger.store.liveStore().orElseThrow().tenants()).isEmpty();
             }

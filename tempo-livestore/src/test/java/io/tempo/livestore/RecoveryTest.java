@@ -140,7 +140,7 @@ final class RecoveryTest {
         kit.abandon();
         UUID block = Iterables.getOnlyElement(kit.backend.list(TENANT).live());
         FileTrees.delete(kit.settings.walPath().resolve(LocalBlocks.FOLDER));
-        Files.delete(file(RequestFiles.FOLDER + "/" + block));
+        Files.delete(file(RequestFingerprintFiles.FOLDER + "/" + block));
 
         start();
 

@@ -143,7 +143,8 @@ class RetriesAfterCrashProperties {
             work(random);
             kit.abandon();
             truncateSome(files(kit.settings.walPath()), random);
-            truncateSome(files(kit.settings.walPath().resolve(RequestFiles.FOLDER)), random);
+            truncateSome(
+                    files(kit.settings.walPath().resolve(RequestFingerprintFiles.FOLDER)), random);
             startProcess();
             assertThat(retryAll().keySet()).isEqualTo(allSpans());
         }
@@ -190,7 +191,7 @@ class RetriesAfterCrashProperties {
 
     @Example
     void requestsAreForgottenAfterFiveMinutes() throws Exception {
-        Path folder = kit.settings.walPath().resolve(RequestFiles.FOLDER);
+        Path folder = kit.settings.walPath().resolve(RequestFingerprintFiles.FOLDER);
         sendNew(new Random(1));
         completeBlock();
         kit.pass(Duration.ofSeconds(299));

@@ -11,7 +11,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.load.LoadShape;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,7 +67,7 @@ final class SharedMachineTest {
         assertThat(kit.list.blocks(TENANT).live().stream().mapToLong(BlockMeta::totalObjects).sum())
                 .isEqualTo(3);
         assertEachOnce(kit.everywhere(), keys(stored, inMemory, later));
-        assertThat(Outcomes.failingTasks(kit.registry)).isEmpty();
+        assertThat(OutcomeCounter.failingTasks(kit.registry)).isEmpty();
     }
 
     @Test
@@ -93,11 +93,11 @@ final class SharedMachineTest {
                     throw new AccessDeniedException(key);
                 };
         kit.pass(BLOCK);
-        assertThat(Outcomes.failingTasks(kit.registry).getFirst().counts().reason())
+        assertThat(OutcomeCounter.failingTasks(kit.registry).getFirst().counts().reason())
                 .contains("cannot be written", "permission denied");
         kit.localFault = (_, _) -> {};
         kit.pass(BLOCK);
-        assertThat(Outcomes.failingTasks(kit.registry)).isEmpty();
+        assertThat(OutcomeCounter.failingTasks(kit.registry)).isEmpty();
     }
 
     @Test

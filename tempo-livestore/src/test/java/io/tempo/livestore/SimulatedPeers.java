@@ -12,13 +12,13 @@ import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.MembershipSnapshot;
-import io.tempo.core.peers.Peer;
-import io.tempo.core.peers.PeerBackend;
+import io.tempo.core.peers.NonPeerDetector;
 import io.tempo.core.peers.PeerCalls;
-import io.tempo.core.peers.PeerTimes;
+import io.tempo.core.peers.PeerLifecycle;
+import io.tempo.core.peers.PeerSharedStorage;
+import io.tempo.core.peers.PeerTimings;
 import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peers.TraceRouter;
 import io.tempo.core.recent.RecentPart;
@@ -35,7 +35,7 @@ import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
-import io.tempo.livestore.bucketlog.LogPacing;
+import io.tempo.livestore.bucketlog.LogWriteScheduling;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -267,7 +267,7 @@ final class SimulatedPeers implements AutoCloseable {
         final MeterRegistry metrics = new SimpleMeterRegistry();
         final BlockList blocks;
         final PeerLiveStore store;
-        final Peer peer;
+        final PeerLifecycle peer;
 
         /** Runs before and after each request to the bucket. */
         Request atRequest = SimulatedPeers.this.atRequest;
@@ -307,7 +307,8 @@ final class SimulatedPeers implements AutoCloseable {
                                     log,
                                     directory.resolve("scratch"),
                                     POLL.multipliedBy(3),
-                                    new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run, 1),
+                                    new LogWriteScheduling(
+                                            Duration.ZERO, Duration.ZERO, Runnable::run, 1),
                                     LiveStoreKit.LONG,
                                     1,
                                     false,
@@ -315,15 +316,15 @@ final class SimulatedPeers implements AutoCloseable {
                             clock,
                             metrics);
             LongSupplier nanoTime = () -> origin + elapsed.toNanos();
-            LeaseWatch lease =
-                    new LeaseWatch(new SharedState(objects, LEASE, disk, clock), _ -> false);
+            NonPeerDetector lease =
+                    new NonPeerDetector(new SharedState(objects, LEASE, disk, clock), _ -> false);
             peer =
-                    new Peer(
-                            new PeerBackend(objects, poller, lease, 1),
+                    new PeerLifecycle(
+                            new PeerSharedStorage(objects, poller, lease, 1),
                             store,
                             new RecentRequests(1 << 20, nanoTime, metrics.counter("repeated")),
                             this,
-                            new PeerTimes(TIMEOUT, nanoTime),
+                            new PeerTimings(TIMEOUT, nanoTime),
                             () -> new UUID(random.nextLong(), random.nextLong()));
             router = new TraceRouter(peer, this, Runnable::run, metrics);
         }

@@ -36,17 +36,17 @@ final class WriterBacklogTest {
                         kit.clock,
                         new LiveStoreMetrics(new SimpleMeterRegistry()),
                         memory);
-        FinishedLogs finished = new FinishedLogs(WalFile::create);
+        FinishedLogCleaner finished = new FinishedLogCleaner(WalFile::create);
         tenant =
                 new LiveTenant(
                         context,
                         TENANT,
-                        new OwnLog.Files(
+                        new LocalSegmentLog.Files(
                                 WalFile::create,
                                 directory,
                                 TENANT,
                                 finished,
-                                new RequestFiles(directory, kit.clock)));
+                                new RequestFingerprintFiles(directory, kit.clock)));
     }
 
     @AfterEach

@@ -1,8 +1,8 @@
 package io.tempo.metricsgen;
 
 import io.tempo.core.config.Config;
-import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.registry.RegistryLimits;
 
@@ -22,9 +22,9 @@ record GeneratorSettings(
         Duration collectionInterval,
         boolean collected) {
 
-    static GeneratorSettings of(Config all, Limits tenant) {
+    static GeneratorSettings of(Config all, OverrideLimits tenant) {
         MetricsGeneratorConfig config = all.metricsGenerator();
-        Limits.MetricsGenerator limits = tenant.metricsGenerator();
+        OverrideLimits.MetricsGenerator limits = tenant.metricsGenerator();
 
         boolean entities = config.limiterType().equals("entity");
         return new GeneratorSettings(

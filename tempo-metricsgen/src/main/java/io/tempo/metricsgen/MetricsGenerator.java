@@ -6,8 +6,8 @@ import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -15,8 +15,8 @@ import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.StatusPage;
 import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.metricsgen.processor.ProcessorSettings;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 import io.tempo.metricsgen.series.SampleSink;
 
 import org.slf4j.Logger;
@@ -57,7 +57,7 @@ public final class MetricsGenerator implements AutoCloseable {
     private final boolean multitenant;
 
     /** By identity of the limits: most tenants have the defaults, and share one object. */
-    private final LoadingCache<Limits, GeneratorSettings> settings;
+    private final LoadingCache<OverrideLimits, GeneratorSettings> settings;
 
     private final Overrides overrides;
     private final Optional<Sinks> sinks;
@@ -166,14 +166,14 @@ public final class MetricsGenerator implements AutoCloseable {
     public Duration longestSlack() {
         Duration longest = slack(overrides.defaults());
         for (String tenant : overrides.tenantsWithLimits()) {
-            Limits limits = overrides.ofRuntimeFile(tenant);
+            OverrideLimits limits = overrides.ofRuntimeFile(tenant);
             Duration slack = limits == null ? Duration.ZERO : slack(limits);
             longest = slack.compareTo(longest) > 0 ? slack : longest;
         }
         return longest;
     }
 
-    private Duration slack(Limits of) {
+    private Duration slack(OverrideLimits of) {
         return settings.get(of).slack();
     }
 
@@ -201,7 +201,7 @@ public final class MetricsGenerator implements AutoCloseable {
         if (known != null || !isOn(tenant) || closing.getCount() == 0) {
             return Optional.ofNullable(known);
         }
-        if (memory.limit() - memory.used() < 2 * Registry.TENANT_BYTES) {
+        if (memory.limit() - memory.used() < 2 * SeriesRegistry.TENANT_BYTES) {
             refusedSpans.increment(spans);
             return Optional.empty();
         }

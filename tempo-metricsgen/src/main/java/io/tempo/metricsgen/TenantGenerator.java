@@ -4,10 +4,10 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.tasks.RateLimitedLogger;
-import io.tempo.metricsgen.processor.Processors;
-import io.tempo.metricsgen.processor.SpanCounts;
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.metricsgen.processor.ProcessedSpanCounts;
+import io.tempo.metricsgen.processor.TenantProcessors;
 import io.tempo.metricsgen.registry.RegistrySettings;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 import io.tempo.metricsgen.series.SampleSink;
 
 import org.slf4j.Logger;
@@ -26,7 +26,7 @@ final class TenantGenerator {
     private static final RateLimitedLogger warnings = new RateLimitedLogger(TenantGenerator.class);
 
     private final TenantId tenant;
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final Optional<SampleSink> sink;
     private final TenantMetrics metrics;
 
@@ -34,7 +34,7 @@ final class TenantGenerator {
     private GeneratorSettings settings;
 
     /** Null if no processor is enabled. */
-    private Processors processors;
+    private TenantProcessors processors;
 
     /** Why the settings are invalid; "" if they are valid. */
     private String problem = "";
@@ -58,7 +58,7 @@ final class TenantGenerator {
         this.tenant = tenant;
         this.sink = sink;
         this.metrics = metrics;
-        registry = new Registry(common, memory, nowMillis);
+        registry = new SeriesRegistry(common, memory, nowMillis);
         collectedMillis = nowMillis;
         receivedMillis = nowMillis;
     }
@@ -96,7 +96,10 @@ final class TenantGenerator {
             metrics.beginAnew();
             processors.close();
         }
-        processors = now.processors().isEmpty() ? null : new Processors(registry, now.processors());
+        processors =
+                now.processors().isEmpty()
+                        ? null
+                        : new TenantProcessors(registry, now.processors());
         metrics.active(now.processors().active());
         Set<String> unknown = now.processors().unknown();
         problem = unknown.isEmpty() ? "" : "unknown processors: " + String.join(", ", unknown);
@@ -167,11 +170,11 @@ final class TenantGenerator {
     }
 
     /**
-     * Writes the current series; see {@link Registry#scan}. The lock is not held while the sink is
-     * flushed, so a slow reader does not delay new spans.
+     * Writes the current series; see {@link SeriesRegistry#scan}. The lock is not held while the
+     * sink is flushed, so a slow reader does not delay new spans.
      */
     void show(SampleSink to, boolean fromZero, long nowMillis) {
-        Registry.Scan scan;
+        SeriesRegistry.Scan scan;
         synchronized (this) {
             registry.now(nowMillis);
             scan = registry.scan(to, fromZero);
@@ -187,7 +190,7 @@ final class TenantGenerator {
         }
     }
 
-    private synchronized boolean advance(Registry.Scan scan) {
+    private synchronized boolean advance(SeriesRegistry.Scan scan) {
         return scan.advance();
     }
 
@@ -212,7 +215,7 @@ final class TenantGenerator {
                 tenant,
                 Optional.ofNullable(settings),
                 problem,
-                processors == null ? SpanCounts.NONE : processors.counts(),
+                processors == null ? ProcessedSpanCounts.NONE : processors.counts(),
                 leftOut.sum(),
                 registry.seriesByMetric(),
                 registry.counts(),

@@ -8,10 +8,10 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.noop.NoopGauge;
 import io.tempo.core.model.TenantId;
 import io.tempo.metricsgen.processor.EdgeCounts;
+import io.tempo.metricsgen.processor.ProcessedSpanCounts;
 import io.tempo.metricsgen.processor.ProcessorSettings;
-import io.tempo.metricsgen.processor.SpanCounts;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistryCounts;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,18 +36,18 @@ final class TenantMetrics {
 
     private final MeterRegistry meters;
     private final Tags tenant;
-    private final List<Rising<SpanCounts>> ofSpans;
+    private final List<Rising<ProcessedSpanCounts>> ofSpans;
     private final List<Rising<RegistryCounts>> ofSeries;
-    private final Map<String, Rising<Registry.LabelCounts>> ofLabels = new HashMap<>();
+    private final Map<String, Rising<SeriesRegistry.LabelCounts>> ofLabels = new HashMap<>();
     private final List<Gauge> gauges = new ArrayList<>();
     private final Counter leftOut;
     private final Counter updateFailed;
     private final Counter collections;
     private long droppedBefore;
 
-    private volatile SpanCounts spans = SpanCounts.NONE;
+    private volatile ProcessedSpanCounts spans = ProcessedSpanCounts.NONE;
     private volatile RegistryCounts series = NO_SERIES;
-    private volatile Map<String, Registry.LabelCounts> labels = Map.of();
+    private volatile Map<String, SeriesRegistry.LabelCounts> labels = Map.of();
     private volatile Set<String> active = Set.of();
     private volatile int maxSeries;
 
@@ -78,8 +78,14 @@ final class TenantMetrics {
         tenant = Tags.of("tenant", id.value());
         ofSpans =
                 List.of(
-                        rising(PREFIX + "spans_received_total", tenant, SpanCounts::received),
-                        rising(PREFIX + "bytes_received_total", tenant, SpanCounts::receivedBytes),
+                        rising(
+                                PREFIX + "spans_received_total",
+                                tenant,
+                                ProcessedSpanCounts::received),
+                        rising(
+                                PREFIX + "bytes_received_total",
+                                tenant,
+                                ProcessedSpanCounts::receivedBytes),
                         discarded("outside_metrics_ingestion_slack", "all", s -> s.outsideSlack()),
                         discarded("span_metrics_filtered", "span-metrics", s -> s.filtered()),
                         discarded("invalid_utf8", "span-metrics", s -> s.invalid()),
@@ -88,8 +94,14 @@ final class TenantMetrics {
                                 "service-graphs",
                                 s -> s.edges().filtered()),
                         discarded("invalid_utf8", "service-graphs", s -> s.edges().invalid()),
-                        rising(REGISTRY + "spans_sanitized_total", tenant, SpanCounts::sanitized),
-                        rising(GRAPHS + "edges_total", tenant, (SpanCounts s) -> s.edges().edges()),
+                        rising(
+                                REGISTRY + "spans_sanitized_total",
+                                tenant,
+                                ProcessedSpanCounts::sanitized),
+                        rising(
+                                GRAPHS + "edges_total",
+                                tenant,
+                                (ProcessedSpanCounts s) -> s.edges().edges()),
                         expired("SPAN_KIND_CLIENT", EdgeCounts::expiredClients),
                         expired("SPAN_KIND_SERVER", EdgeCounts::expiredServers));
         ofSeries =
@@ -164,8 +176,8 @@ final class TenantMetrics {
         return new Rising<>(meters.counter(name, tags), value);
     }
 
-    private Rising<SpanCounts> discarded(
-            String reason, String processor, ToLongFunction<SpanCounts> value) {
+    private Rising<ProcessedSpanCounts> discarded(
+            String reason, String processor, ToLongFunction<ProcessedSpanCounts> value) {
         return rising(PREFIX + "spans_discarded_total", discarded(reason, processor), value);
     }
 
@@ -173,14 +185,14 @@ final class TenantMetrics {
         return tenant.and("reason", reason, "processor", processor);
     }
 
-    private Rising<SpanCounts> expired(String kind, ToLongFunction<EdgeCounts> value) {
+    private Rising<ProcessedSpanCounts> expired(String kind, ToLongFunction<EdgeCounts> value) {
         return rising(
                 GRAPHS + "expired_edges",
                 tenant.and("unmatched_span_kind", kind),
                 s -> value.applyAsLong(s.edges()));
     }
 
-    void spans(SpanCounts now) {
+    void spans(ProcessedSpanCounts now) {
         spans = now;
         ofSpans.forEach(rising -> rising.follow(now));
     }
@@ -188,11 +200,11 @@ final class TenantMetrics {
     /** The processors were replaced: the totals given to {@link #spans} start again at zero. */
     void beginAnew() {
         droppedBefore += spans.edges().dropped();
-        spans = SpanCounts.NONE;
+        spans = ProcessedSpanCounts.NONE;
         ofSpans.forEach(Rising::beginAnew);
     }
 
-    void series(RegistryCounts now, Map<String, Registry.LabelCounts> nowByLabel) {
+    void series(RegistryCounts now, Map<String, SeriesRegistry.LabelCounts> nowByLabel) {
         series = now;
         labels = nowByLabel;
         ofSeries.forEach(rising -> rising.follow(now));
@@ -200,13 +212,14 @@ final class TenantMetrics {
                 (name, counts) -> ofLabels.computeIfAbsent(name, this::label).follow(counts));
     }
 
-    private Rising<Registry.LabelCounts> label(String name) {
+    private Rising<SeriesRegistry.LabelCounts> label(String name) {
         Tags tags = tenant.and("label_name", name);
         gauge(
                 REGISTRY + "label_cardinality_demand_estimate",
                 tags,
                 m -> m.labels.containsKey(name) ? m.labels.get(name).wanted() : 0);
-        return rising(REGISTRY + "label_values_limited_total", tags, Registry.LabelCounts::limited);
+        return rising(
+                REGISTRY + "label_values_limited_total", tags, SeriesRegistry.LabelCounts::limited);
     }
 
     /** Reports the limit of series; 0 for none. */

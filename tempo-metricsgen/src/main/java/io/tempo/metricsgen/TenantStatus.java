@@ -1,10 +1,10 @@
 package io.tempo.metricsgen;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.metricsgen.processor.SpanCounts;
+import io.tempo.metricsgen.processor.ProcessedSpanCounts;
 import io.tempo.metricsgen.processor.UnmatchedService;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistryCounts;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.util.List;
 import java.util.Map;
@@ -22,9 +22,9 @@ record TenantStatus(
         TenantId tenant,
         Optional<GeneratorSettings> settings,
         String problem,
-        SpanCounts spans,
+        ProcessedSpanCounts spans,
         long leftOut,
         Map<String, Long> seriesByMetric,
         RegistryCounts series,
-        Map<String, Registry.LabelCounts> labels,
+        Map<String, SeriesRegistry.LabelCounts> labels,
         List<UnmatchedService> unmatched) {}

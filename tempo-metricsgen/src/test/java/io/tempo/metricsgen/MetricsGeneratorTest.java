@@ -503,8 +503,8 @@ class MetricsGeneratorTest {
         held.await();
         int bytes = request().batch().body().length;
         int[] stored = new int[1];
-        try (SpanTap tap =
-                new SpanTap(
+        try (GeneratorFeedingSink tap =
+                new GeneratorFeedingSink(
                         (tenant, batch) -> {
                             stored[0] += batch.spanCount();
                             return PushResult.ALL_STORED;

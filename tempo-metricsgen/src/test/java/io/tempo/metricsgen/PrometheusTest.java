@@ -14,7 +14,7 @@ import io.tempo.core.testing.PrometheusServer;
 import io.tempo.core.testing.TestServers;
 import io.tempo.metricsgen.remotewrite.RemoteWrite;
 import io.tempo.metricsgen.remotewrite.TestRemoteWrite;
-import io.tempo.metricsgen.scrape.ScrapePage;
+import io.tempo.metricsgen.scrape.ScrapeResponse;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.SampleSink;
@@ -46,12 +46,12 @@ class PrometheusTest {
                         .service(
                                 "/protobuf",
                                 (context, request) ->
-                                        ScrapePage.answer(
+                                        ScrapeResponse.answer(
                                                 request.headers(), "traceID", scraped.show(6)))
                         .service(
                                 "/openmetrics",
                                 (context, request) ->
-                                        ScrapePage.answer(
+                                        ScrapeResponse.answer(
                                                 accepting(
                                                         request.headers(),
                                                         "application/openmetrics-text"),
@@ -60,14 +60,14 @@ class PrometheusTest {
                         .service(
                                 "/text",
                                 (context, request) ->
-                                        ScrapePage.answer(
+                                        ScrapeResponse.answer(
                                                 accepting(request.headers(), "text/plain"),
                                                 "traceID",
                                                 scraped.show(6)))
                         .service(
                                 "/large",
                                 (context, request) ->
-                                        ScrapePage.answer(
+                                        ScrapeResponse.answer(
                                                 request.headers(),
                                                 "traceID",
                                                 PrometheusTest::largeFamily))

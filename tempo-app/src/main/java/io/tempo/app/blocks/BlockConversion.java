@@ -1,10 +1,10 @@
 package io.tempo.app.blocks;
 
 import io.tempo.app.terminal.CommandFailedException;
-import io.tempo.core.block.BlockCheck;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVerifier;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.merge.BlockMerger;
@@ -59,7 +59,7 @@ final class BlockConversion {
         }
         BlockMeta written = write(block, store);
         try {
-            List<String> damage = BlockCheck.run(written, store.source(written));
+            List<String> damage = BlockVerifier.run(written, store.source(written));
             if (!damage.isEmpty()) {
                 throw new IOException("the new block is damaged: " + damage.getFirst());
             }

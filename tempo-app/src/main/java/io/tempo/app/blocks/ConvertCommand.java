@@ -55,12 +55,12 @@ final class ConvertCommand extends StorageCommand {
     @ArgGroup(multiplicity = "1")
     private Destination destination;
 
-    @Mixin private BlockChoice choice;
+    @Mixin private BlockSelectionOptions choice;
 
     @Option(
             names = "--format",
             paramLabel = "VERSION",
-            converter = FormatConverter.class,
+            converter = BlockVersionConverter.class,
             description =
                     "vParquet5 or vParquet4 (default: the block's own; vParquet5 for vParquet3)")
     private BlockVersion version;
@@ -97,7 +97,7 @@ final class ConvertCommand extends StorageCommand {
     }
 
     @Override
-    int run(Storage storage, Terminal terminal, PrintWriter out)
+    int run(CommandStorage storage, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException {
         if (columns != null) {
             checkColumns();
@@ -146,7 +146,7 @@ final class ConvertCommand extends StorageCommand {
      *
      * @param folder null if the blocks are replaced
      */
-    private void checkLive(Storage storage, List<StoredBlock> blocks, BlockStore folder)
+    private void checkLive(CommandStorage storage, List<StoredBlock> blocks, BlockStore folder)
             throws IOException, CommandFailedException {
         for (TenantId tenant : blocks.stream().map(StoredBlock::tenant).distinct().toList()) {
             Set<UUID> replaced = new HashSet<>();

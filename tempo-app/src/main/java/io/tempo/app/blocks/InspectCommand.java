@@ -35,13 +35,13 @@ final class InspectCommand extends StorageCommand {
     @Parameters(paramLabel = "BLOCK", description = "the block's id, or a unique prefix of it")
     private String name;
 
-    @Mixin private BlockChoice choice;
+    @Mixin private BlockSelectionOptions choice;
 
     @Option(names = "--json", description = "print it as JSON")
     private boolean json;
 
     @Override
-    int run(Storage storage, Terminal terminal, PrintWriter out)
+    int run(CommandStorage storage, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException {
         StoredBlock block = choice.named(storage, List.of(name)).getFirst();
         BlockMeta meta = block.meta(storage.blocks());
@@ -52,7 +52,7 @@ final class InspectCommand extends StorageCommand {
             throw new IOException(block + "/data.parquet: " + e.getMessage(), e);
         }
         BlockSummary summary = new BlockSummary(meta, block.compacted(), BlockSummary.spans(file));
-        Map<String, String> attributes = AttributeNames.byColumn(meta);
+        Map<String, String> attributes = DedicatedAttributeNames.byColumn(meta);
         if (json) {
             out.println(json(toJson(summary, file, attributes), terminal));
         } else {

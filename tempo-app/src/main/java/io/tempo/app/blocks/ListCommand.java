@@ -31,13 +31,13 @@ import java.util.function.ToLongFunction;
         description = "Lists blocks, the newest first.")
 final class ListCommand extends StorageCommand {
 
-    @Mixin private BlockChoice choice;
+    @Mixin private BlockSelectionOptions choice;
 
     @Option(names = "--json", description = "print the blocks' metadata as JSON")
     private boolean json;
 
     @Override
-    int run(Storage storage, Terminal terminal, PrintWriter out)
+    int run(CommandStorage storage, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException {
         List<BlockSummary> found = summaries(storage);
         if (json) {
@@ -53,7 +53,7 @@ final class ListCommand extends StorageCommand {
         return notices.exitCode();
     }
 
-    private List<BlockSummary> summaries(Storage storage)
+    private List<BlockSummary> summaries(CommandStorage storage)
             throws IOException, CommandFailedException {
         List<StoredBlock> blocks =
                 choice.live(storage, (block, why) -> notices.partial(leftOut(block, why)));

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.DisplayOptions;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.files.FileFailure;
 
@@ -29,7 +29,7 @@ abstract class StorageCommand implements Callable<Integer> {
     @Mixin private DisplayOptions display;
 
     /** Set before {@link #run}. */
-    Notices notices;
+    CommandWarnings notices;
 
     /**
      * Runs the subcommand.
@@ -38,15 +38,15 @@ abstract class StorageCommand implements Callable<Integer> {
      * @throws IOException if the storage cannot be used
      * @throws CommandFailedException if a requested block does not exist
      */
-    abstract int run(Storage opened, Terminal terminal, PrintWriter out)
+    abstract int run(CommandStorage opened, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException;
 
     @Override
     public final Integer call() throws CommandFailedException {
         Terminal terminal = display.terminal();
         PrintWriter out = spec.commandLine().getOut();
-        notices = new Notices(spec.commandLine().getErr());
-        try (Storage opened = storage.open()) {
+        notices = new CommandWarnings(spec.commandLine().getErr());
+        try (CommandStorage opened = storage.open()) {
             return run(opened, terminal, out);
         } catch (IOException e) {
             throw new CommandFailedException(Cells.clean(FileFailure.describe(e)), e);

@@ -133,7 +133,7 @@ public final class StorageOptions {
      *
      * @throws CommandFailedException if there is none, or the configuration is wrong
      */
-    public Storage open() throws CommandFailedException {
+    public CommandStorage open() throws CommandFailedException {
         StorageConfig.Trace trace = configured();
         if (trace.backend() == StorageBackend.LOCAL && !Files.isDirectory(trace.local().path())) {
             throw new CommandFailedException(
@@ -142,7 +142,7 @@ public final class StorageOptions {
         }
         long share = Runtime.getRuntime().maxMemory() / 16;
         try {
-            return new Storage(
+            return new CommandStorage(
                     new BlockStore(
                             ObjectStores.open(trace, new SimpleMeterRegistry()),
                             share / 4,

@@ -9,8 +9,8 @@ import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Terminal;
-import io.tempo.core.block.BlockCheck;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockVerifier;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.storage.Concurrently;
@@ -52,7 +52,7 @@ final class VerifyCommand extends StorageCommand {
             description = "block ids or id prefixes (default: all live blocks, and all pins)")
     private List<String> names = new ArrayList<>();
 
-    @Mixin private BlockChoice choice;
+    @Mixin private BlockSelectionOptions choice;
 
     @Option(names = "--json", description = "print the result as JSON at the end")
     private boolean json;
@@ -60,7 +60,7 @@ final class VerifyCommand extends StorageCommand {
     private record Verified(StoredBlock block, List<String> damage) {}
 
     @Override
-    int run(Storage storage, Terminal terminal, PrintWriter out)
+    int run(CommandStorage storage, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException {
         Map<StoredBlock, String> lost = new ConcurrentHashMap<>();
         List<Pin> pins = names.isEmpty() ? choice.pins(storage) : List.of();
@@ -140,10 +140,11 @@ final class VerifyCommand extends StorageCommand {
         return damaged;
     }
 
-    private static List<String> check(StoredBlock block, Storage storage) throws IOException {
+    private static List<String> check(StoredBlock block, CommandStorage storage)
+            throws IOException {
         try {
             BlockMeta meta = block.meta(storage.blocks());
-            List<String> damage = BlockCheck.run(meta, storage.blocks().source(meta));
+            List<String> damage = BlockVerifier.run(meta, storage.blocks().source(meta));
             storage.blocks().forget(block.tenant(), block.id());
             return damage;
         } catch (InterruptedIOException e) {

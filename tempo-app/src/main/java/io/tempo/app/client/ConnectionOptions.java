@@ -2,7 +2,7 @@ package io.tempo.app.client;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.TimeExpression;
-import io.tempo.core.client.HostUnderscore;
+import io.tempo.core.client.UnderscoreHostNames;
 
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -59,19 +59,19 @@ public final class ConnectionOptions {
     }
 
     /** A client for the server; to be closed by the caller. */
-    public TempoApi open() {
-        TempoApi api = open(base("--url", url));
+    public TempoApiClient open() {
+        TempoApiClient api = open(base("--url", url));
         api.onWaitForQuerier(spec.commandLine().getErr()::println);
         return api;
     }
 
     /**
-     * A client for {@link TempoApi#export}; to be closed by the caller.
+     * A client for {@link TempoApiClient#export}; to be closed by the caller.
      *
      * @param endpoint the URL of an OTLP/HTTP receiver, whose path is {@code /v1/traces} unless it
      *     has one; null for the default port at the server's host
      */
-    public TempoApi openReceiver(String endpoint) {
+    public TempoApiClient openReceiver(String endpoint) {
         URI server = URI.create(base("--url", url));
         String receiver =
                 endpoint == null
@@ -80,7 +80,7 @@ public final class ConnectionOptions {
         return open(URI.create(receiver).getPath().isEmpty() ? receiver + "/v1/traces" : receiver);
     }
 
-    private TempoApi open(String base) {
+    private TempoApiClient open(String base) {
         Duration wait =
                 TimeExpression.duration(timeout)
                         .filter(Duration::isPositive)
@@ -95,7 +95,7 @@ public final class ConnectionOptions {
         if (tenant != null) {
             sent.put(TENANT_HEADER, tenant);
         }
-        TempoApi api = new TempoApi(base, wait);
+        TempoApiClient api = new TempoApiClient(base, wait);
         for (Map.Entry<String, String> header : sent.entrySet()) {
             try {
                 api.header(header.getKey(), header.getValue());
@@ -111,7 +111,7 @@ public final class ConnectionOptions {
     private String base(String option, String url) {
         String given = url.strip().replaceFirst("/+$", "");
         String full = given.contains("://") ? given : "http://" + given;
-        Optional<String> underscore = HostUnderscore.problem(full);
+        Optional<String> underscore = UnderscoreHostNames.problem(full);
         if (underscore.isPresent()) {
             throw wrong(option + ": " + underscore.get());
         }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.app.cluster.Instance.State;
+import io.tempo.app.cluster.InstanceStatus.State;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ServiceRate;
 import io.tempo.app.clusterpb.Symptom;
@@ -37,11 +37,11 @@ public final class ClusterPage {
      * @param seconds the clock of {@code reports}
      */
     public static ObjectNode of(
-            ReceivedReports reports,
+            ReceivedStatusReports reports,
             UnreportedInstances others,
             LongSupplier seconds,
             ProblemHistory history) {
-        List<Instance> unreported =
+        List<InstanceStatus> unreported =
                 others.find(reports.view(seconds.getAsLong(), List.of()).instances());
         long now = seconds.getAsLong();
         ClusterView view = reports.view(now, unreported);
@@ -69,7 +69,7 @@ public final class ClusterPage {
                         hints.addObject().put("target", target.text()).put("text", text));
         ArrayNode components = page.putArray("components");
         view.components().forEach(component -> write(component, components.addObject()));
-        if (view.components().equals(Component.MICROSERVICES)) {
+        if (view.components().equals(ComponentDescription.MICROSERVICES)) {
             boolean isDoubtful =
                     view.instances().stream().anyMatch(one -> one.has(Symptom.Kind.KAFKA));
             page.putObject("kafka")
@@ -83,7 +83,7 @@ public final class ClusterPage {
     }
 
     private static void write(ProblemHistory.Entry entry, ObjectNode row) {
-        Problem problem = entry.problem();
+        ClusterProblem problem = entry.problem();
         row.put("kind", problem.kind())
                 .put("cause", problem.cause())
                 .put("effect", problem.effect())
@@ -111,7 +111,7 @@ public final class ClusterPage {
         if (view.isOverLimit()) {
             return Optional.of(
                     "Over "
-                            + ReceivedReports.MAX_INSTANCES
+                            + ReceivedStatusReports.MAX_INSTANCES
                             + " instances report, and the others are left out.");
         }
         if (view.unknown().isEmpty()) {
@@ -125,7 +125,7 @@ public final class ClusterPage {
         return Optional.of(
                 "No report has arrived since this query-frontend started from: "
                         + view.unknown().stream()
-                                .map(Component::noun)
+                                .map(ComponentDescription::noun)
                                 .collect(Collectors.joining(", "))
                         + ". They are down, or lack"
                         + " querier.frontend_worker.frontend_address with its token and TLS"
@@ -137,12 +137,12 @@ public final class ClusterPage {
                 .anyMatch(entry -> entry.problem().components().contains(component));
     }
 
-    private void write(Component component, ObjectNode row) {
-        List<Instance> running = view.running(component.target());
+    private void write(ComponentDescription component, ObjectNode row) {
+        List<InstanceStatus> running = view.running(component.target());
         List<InstanceReport> reports =
                 running.stream()
                         .filter(one -> one.state() == State.REPORTING)
-                        .map(Instance::report)
+                        .map(InstanceStatus::report)
                         .toList();
         row.put("target", component.target().text())
                 .put("required", component.isRequired())
@@ -166,7 +166,7 @@ public final class ClusterPage {
                 .ifPresent(lag -> row.put("lagRecords", lag));
     }
 
-    private String state(Component component, List<Instance> running) {
+    private String state(ComponentDescription component, List<InstanceStatus> running) {
         boolean isBlamed = isBlamed(component.target().text());
         if (view.unknown().contains(component)) {
             return "unknown";
@@ -180,7 +180,7 @@ public final class ClusterPage {
         return isBlamed ? "degraded" : "ok";
     }
 
-    private static String state(Instance one) {
+    private static String state(InstanceStatus one) {
         if (one.state() != State.REPORTING) {
             return one.state().name().toLowerCase(Locale.ROOT);
         }
@@ -190,7 +190,7 @@ public final class ClusterPage {
         return one.has(Symptom.Kind.UNREADY) ? "unready" : "ready";
     }
 
-    private void write(Instance one, ObjectNode row) {
+    private void write(InstanceStatus one, ObjectNode row) {
         InstanceReport report = one.report();
         String reason =
                 switch (one.state()) {
@@ -199,8 +199,9 @@ public final class ClusterPage {
                                     .map(Symptom::getDetail)
                                     .orElse(report.getNote());
                     case PRESENT -> "responds, but does not report";
-                    case LOST -> "silent for " + Problem.time(one.silentSeconds());
-                    case STOPPED -> "shut down " + Problem.time(one.silentSeconds()) + " ago";
+                    case LOST -> "silent for " + ClusterProblem.time(one.silentSeconds());
+                    case STOPPED ->
+                            "shut down " + ClusterProblem.time(one.silentSeconds()) + " ago";
                 };
         row.put("target", one.target().text())
                 .put("instance", one.name())
@@ -218,7 +219,7 @@ public final class ClusterPage {
                     .put("heapBytes", report.getHeapBytes())
                     .put("heapLimitBytes", report.getHeapLimitBytes())
                     .put("perSecond", rounded(report.getThroughput()))
-                    .put("unit", Component.of(one.target()).unit());
+                    .put("unit", ComponentDescription.of(one.target()).unit());
             if (report.hasLagSeconds()) {
                 row.put("lagSeconds", Math.round(report.getLagSeconds()));
             }
@@ -227,7 +228,7 @@ public final class ClusterPage {
 
     private void writeServices(ArrayNode rows) {
         Map<List<String>, ServiceRate> sums = new LinkedHashMap<>();
-        for (Instance one : view.where(Instance::runs)) {
+        for (InstanceStatus one : view.where(InstanceStatus::runs)) {
             for (ServiceRate rate : one.report().getServicesList()) {
                 sums.merge(List.of(rate.getTenant(), rate.getService()), rate, ClusterPage::sum);
             }

@@ -14,17 +14,17 @@ import java.util.function.Predicate;
  * @param isOverLimit whether reports are being dropped
  */
 record ClusterView(
-        List<Component> components,
-        List<Instance> instances,
-        List<Instance> crashing,
+        List<ComponentDescription> components,
+        List<InstanceStatus> instances,
+        List<InstanceStatus> crashing,
         Map<Target, Long> silentSeconds,
         boolean isOverLimit) {
 
-    List<Instance> where(Predicate<Instance> test) {
+    List<InstanceStatus> where(Predicate<InstanceStatus> test) {
         return instances.stream().filter(test).toList();
     }
 
-    List<Instance> running(Target target) {
+    List<InstanceStatus> running(Target target) {
         return where(one -> one.target() == target && one.runs());
     }
 
@@ -34,12 +34,12 @@ record ClusterView(
     }
 
     /** The required components that have reported, and now have no instance. */
-    List<Component> gone() {
+    List<ComponentDescription> gone() {
         return components.stream().filter(one -> one.isRequired() && isGone(one.target())).toList();
     }
 
     /** The required components of which nothing is known. */
-    List<Component> unknown() {
+    List<ComponentDescription> unknown() {
         return components.stream()
                 .filter(one ->
                         one.isRequired()

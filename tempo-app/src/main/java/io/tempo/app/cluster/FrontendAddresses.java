@@ -60,12 +60,12 @@ public final class FrontendAddresses implements AutoCloseable {
                         metrics,
                         this::lookUp);
         lookups.wake();
-        lookups.start(Comparators.max(config.dnsLookupDuration(), SelfCheck.INTERVAL));
+        lookups.start(Comparators.max(config.dnsLookupDuration(), StatusReportBuilder.INTERVAL));
     }
 
     /** Creates a sender to these addresses. */
-    public ReportSender<Endpoint> sender() {
-        return new ReportSender<>(
+    public StatusReportSender<Endpoint> sender() {
+        return new StatusReportSender<>(
                 () -> found, address -> channels.client(address, ReportsGrpc.ReportsStub.class));
     }
 

@@ -25,7 +25,7 @@ public final class ProblemHistory {
      * @param until when it was last listed
      * @param seconds the same, by the clock of the reports
      */
-    record Entry(Problem problem, Instant since, Instant until, long seconds) {}
+    record Entry(ClusterProblem problem, Instant since, Instant until, long seconds) {}
 
     /** The ended problems have the latest first. */
     record Snapshot(List<Entry> current, List<Entry> ended) {}
@@ -39,20 +39,20 @@ public final class ProblemHistory {
     }
 
     /** Notes the problems of this moment. Call it periodically, since nobody may be looking. */
-    public void update(ReceivedReports reports, long seconds) {
+    public void update(ReceivedStatusReports reports, long seconds) {
         var _ = update(reports.view(seconds, List.of()), seconds);
     }
 
     synchronized Snapshot update(ClusterView view, long seconds) {
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
         ended.addAll(0, current);
-        List<Problem> recent =
+        List<ClusterProblem> recent =
                 ended.stream()
                         .filter(entry -> seconds - entry.seconds <= AFTERMATH_SECONDS)
                         .map(Entry::problem)
                         .toList();
         current =
-                Problems.of(view, recent, now).stream()
+                ProblemDetector.of(view, recent, now).stream()
                         .map(problem ->
                                 new Entry(problem, resume(problem, seconds, now), now, seconds))
                         .toList();
@@ -61,7 +61,7 @@ public final class ProblemHistory {
     }
 
     /** Removes the entry that a problem continues, and returns when the problem began. */
-    private Instant resume(Problem problem, long seconds, Instant now) {
+    private Instant resume(ClusterProblem problem, long seconds, Instant now) {
         for (int i = 0; i < ended.size(); i++) {
             Entry before = ended.get(i);
             if (seconds - before.seconds <= RESUMED_SECONDS

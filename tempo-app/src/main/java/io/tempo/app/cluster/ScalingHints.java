@@ -1,7 +1,7 @@
 package io.tempo.app.cluster;
 
-import static io.tempo.app.cluster.InstanceTexts.detail;
-import static io.tempo.app.cluster.InstanceTexts.label;
+import static io.tempo.app.cluster.InstanceDescriptions.detail;
+import static io.tempo.app.cluster.InstanceDescriptions.label;
 
 import io.tempo.app.clusterpb.Symptom.Kind;
 import io.tempo.core.config.Target;
@@ -16,12 +16,12 @@ final class ScalingHints {
 
     /** What to scale, by target. More instances do not help against an outage. */
     static Map<Target, String> of(ClusterView view) {
-        Outages outages = new Outages(view);
+        DependencyOutages outages = new DependencyOutages(view);
         Map<Target, String> hints = new EnumMap<>(Target.class);
         if (outages.ofKafka() || outages.ofBucket()) {
             return hints;
         }
-        for (Instance one : view.where(instance -> !instance.report().getStarting())) {
+        for (InstanceStatus one : view.where(instance -> !instance.report().getStarting())) {
             Map<Kind, Target> scaled =
                     new EnumMap<>(
                             Map.of(

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The settings that a process reports for {@link Disagreements}: only those that it uses.
+ * The settings that a process reports for {@link ConfigMismatchDetector}: only those that it uses.
  * Thread-safe.
  */
 public final class SharedSettings {

@@ -1,8 +1,8 @@
 package io.tempo.app.cluster;
 
-import static io.tempo.app.cluster.InstanceTexts.detail;
-import static io.tempo.app.cluster.InstanceTexts.names;
-import static io.tempo.app.cluster.InstanceTexts.targets;
+import static io.tempo.app.cluster.InstanceDescriptions.detail;
+import static io.tempo.app.cluster.InstanceDescriptions.names;
+import static io.tempo.app.cluster.InstanceDescriptions.targets;
 
 import io.tempo.app.clusterpb.Symptom.Kind;
 
@@ -83,13 +83,13 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             "When it is full, spans are refused or the oldest are deleted.",
                             "Enlarge it, or lower backend_worker.compaction.max_bytes."));
 
-    boolean matches(Instance one) {
+    boolean matches(InstanceStatus one) {
         return one.seconds(kind) >= seconds;
     }
 
     /** The problem of one or more instances that match. */
-    Problem problemOf(List<Instance> some) {
-        return new Problem(
+    ClusterProblem problemOf(List<InstanceStatus> some) {
+        return new ClusterProblem(
                 kind.name().toLowerCase(Locale.ROOT),
                 targets(some),
                 cause.formatted(names(some)) + ": " + detail(some.getFirst(), kind) + ".",

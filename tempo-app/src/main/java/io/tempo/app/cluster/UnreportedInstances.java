@@ -10,5 +10,5 @@ import java.util.List;
 public interface UnreportedInstances {
 
     /** Returns those beyond the ones that are known from reports; may block for a few seconds. */
-    List<Instance> find(List<Instance> known);
+    List<InstanceStatus> find(List<InstanceStatus> known);
 }

@@ -7,7 +7,7 @@ import static io.opentelemetry.proto.trace.v1.Span.SpanKind.SPAN_KIND_PRODUCER;
 import static io.opentelemetry.proto.trace.v1.Span.SpanKind.SPAN_KIND_SERVER;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
-import io.tempo.app.demo.Recorder.Operation;
+import io.tempo.app.demo.DemoSpanRecorder.Operation;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +53,7 @@ public final class DemoShop {
             List.of("kettle", "desk+lamp", "rain+jacket", "headphones");
 
     private final Random random;
-    private final Recorder recorder;
+    private final DemoSpanRecorder recorder;
     private final Instant outage;
     private final Instant release;
 
@@ -63,7 +63,7 @@ public final class DemoShop {
     /** A shop whose outage and release were shortly before {@code now}. */
     public DemoShop(long seed, Instant now) {
         random = new Random(seed);
-        recorder = new Recorder(random);
+        recorder = new DemoSpanRecorder(random);
         outage = now.minus(OUTAGE_AGO);
         release = now.minus(RELEASE_AGO);
     }
@@ -116,7 +116,7 @@ public final class DemoShop {
                                     .exception(
                                             "io.lettuce.core.RedisCommandTimeoutException",
                                             "Command timed out after 50 millisecond(s)",
-                                            StackTraces.CACHE_TIMEOUT));
+                                            DemoStackTraces.CACHE_TIMEOUT));
         }
         return redis(catalog, "GET")
                 && query(
@@ -274,7 +274,7 @@ public final class DemoShop {
                         insert.exception(
                                 "java.sql.SQLIntegrityConstraintViolationException",
                                 "Check constraint violation: order_lines_qty_positive (qty > 0)",
-                                StackTraces.VIOLATED_CONSTRAINT);
+                                DemoStackTraces.VIOLATED_CONSTRAINT);
                     }
                 });
     }
@@ -297,7 +297,7 @@ public final class DemoShop {
                                 .exception(
                                         "java.net.http.HttpTimeoutException",
                                         "The bank did not answer within 400 ms",
-                                        StackTraces.BANK_TIMEOUT);
+                                        DemoStackTraces.BANK_TIMEOUT);
                     }
                 });
     }

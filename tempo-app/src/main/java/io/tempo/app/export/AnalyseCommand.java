@@ -4,14 +4,14 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.common.collect.Range;
 
-import io.tempo.app.blocks.Storage;
+import io.tempo.app.blocks.CommandStorage;
 import io.tempo.app.blocks.StorageOptions;
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.DisplayOptions;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
@@ -86,9 +86,9 @@ public final class AnalyseCommand implements Callable<Integer> {
                                     traces < 1 ? traces : rows));
         }
         Terminal terminal = display.terminal();
-        Notices notices = new Notices(spec.commandLine().getErr());
-        Analyser analyser = new Analyser();
-        Analysis analysis = analyser.analysis(readSample(analyser, notices));
+        CommandWarnings notices = new CommandWarnings(spec.commandLine().getErr());
+        TraceSizeAnalyser analyser = new TraceSizeAnalyser();
+        TraceSizeAnalysis analysis = analyser.analysis(readSample(analyser, notices));
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
             out.println(
@@ -105,18 +105,21 @@ public final class AnalyseCommand implements Callable<Integer> {
         return notices.exitCode();
     }
 
-    private double readSample(TraceOutput output, Notices notices) throws CommandFailedException {
+    private double readSample(TraceOutput output, CommandWarnings notices)
+            throws CommandFailedException {
         Range<Instant> range = times.instants();
         try {
             if (storage.isGiven()) {
-                try (Storage opened = storage.open()) {
-                    return StoredTraces.of(
-                                    opened, Storage.tenant(connection.tenant(), spec), notices)
+                try (CommandStorage opened = storage.open()) {
+                    return StorageTraceSource.of(
+                                    opened,
+                                    CommandStorage.tenant(connection.tenant(), spec),
+                                    notices)
                             .readSample(traces, range, output);
                 }
             }
-            try (TempoApi api = connection.open()) {
-                return new ServerTraces(api, TraceQl.parse("{ }"), range, notices)
+            try (TempoApiClient api = connection.open()) {
+                return new ServerTraceSource(api, TraceQl.parse("{ }"), range, notices)
                         .readSample(traces, output);
             }
         } catch (IOException e) {
@@ -124,8 +127,8 @@ public final class AnalyseCommand implements Callable<Integer> {
         }
     }
 
-    private void print(Analysis analysis, Terminal terminal, PrintWriter out) {
-        Analysis.Sample sample = analysis.sample();
+    private void print(TraceSizeAnalysis analysis, Terminal terminal, PrintWriter out) {
+        TraceSizeAnalysis.Sample sample = analysis.sample();
         String size = Quantity.count(sample.traces(), "trace");
         out.printf(
                 "%s: %s, %s as uncompressed OTLP%n",

@@ -3,16 +3,16 @@ package io.tempo.app.export;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Range;
 
-import io.tempo.app.blocks.Storage;
+import io.tempo.app.blocks.CommandStorage;
 import io.tempo.app.blocks.StorageOptions;
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
-import io.tempo.app.query.NamedTraces;
-import io.tempo.app.query.TypedQuery;
+import io.tempo.app.client.TempoApiClient;
+import io.tempo.app.query.CommandLineQuery;
+import io.tempo.app.query.TraceArgumentResolver;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.ExitCodes;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.StandardOutput;
@@ -23,10 +23,10 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.querier.api.LastRequest;
+import io.tempo.querier.api.LastTraceSelector;
+import io.tempo.querier.api.text.FreeTextTranslator;
 import io.tempo.querier.api.text.KnownAttributes;
 import io.tempo.querier.api.text.TraceIdText;
-import io.tempo.querier.api.text.TypedText;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -102,24 +102,24 @@ public final class ExportCommand implements Callable<Integer> {
     @Mixin private ConnectionOptions connection;
     @Mixin private StorageOptions storage;
 
-    private Notices notices;
+    private CommandWarnings notices;
 
     /** The traces that were asked for by ID; none if there is a query. */
     private final Set<TraceId> ids = new LinkedHashSet<>();
 
     @Override
     public Integer call() throws CommandFailedException {
-        notices = new Notices(spec.commandLine().getErr());
+        notices = new CommandWarnings(spec.commandLine().getErr());
         Format chosen = format();
         Range<Instant> range = times.instants();
         Optional<String> text = queryText();
         try {
             if (storage.isGiven()) {
-                try (Storage opened = storage.open()) {
+                try (CommandStorage opened = storage.open()) {
                     return write(stored(opened, text, range), chosen);
                 }
             }
-            try (TempoApi api = connection.open()) {
+            try (TempoApiClient api = connection.open()) {
                 return write(served(api, text, range), chosen);
             }
         } catch (IOException e) {
@@ -164,12 +164,13 @@ public final class ExportCommand implements Callable<Integer> {
     /** Empty if the arguments name traces. */
     private Optional<String> queryText() {
         if (selection.size() == 1) {
-            String text = TypedText.withoutHeading(selection.getFirst());
+            String text = FreeTextTranslator.withoutHeading(selection.getFirst());
             List<TraceId> listed = TraceIdText.listIn(text);
             selection = listed.isEmpty() ? List.of(text) : Lists.transform(listed, TraceId::toHex);
         }
         for (String argument : selection) {
-            if (!argument.matches("\\p{XDigit}{1,32}") && !argument.equals(LastRequest.NAME)) {
+            if (!argument.matches("\\p{XDigit}{1,32}")
+                    && !argument.equals(LastTraceSelector.NAME)) {
                 if (selection.size() > 1 || argument.isBlank()) {
                     throw wrong(
                             "expected one query, in quotes, or trace IDs of up to 32 hex digits:"
@@ -177,7 +178,7 @@ public final class ExportCommand implements Callable<Integer> {
                                     + Cells.clean(argument)
                                     + "'");
                 }
-                if (TypedQuery.isMetrics(argument)) {
+                if (CommandLineQuery.isMetrics(argument)) {
                     throw wrong("this is a metrics query: run it with 'tempo query metrics'");
                 }
                 return Optional.of(argument);
@@ -186,37 +187,38 @@ public final class ExportCommand implements Callable<Integer> {
         return selection.isEmpty() ? Optional.of("{ }") : Optional.empty();
     }
 
-    private ExportSource served(TempoApi api, Optional<String> text, Range<Instant> range)
+    private ExportSource served(TempoApiClient api, Optional<String> text, Range<Instant> range)
             throws CommandFailedException {
         if (text.isEmpty()) {
             for (String argument : selection) {
-                ids.add(TraceId.fromHex(NamedTraces.idOf(argument, api, notices)));
+                ids.add(TraceId.fromHex(TraceArgumentResolver.idOf(argument, api, notices)));
             }
         } else {
-            TypedQuery.Meant meant =
-                    TypedQuery.interpreted(text.get(), TimeRange.holding(range), api);
+            CommandLineQuery.Meant meant =
+                    CommandLineQuery.interpreted(text.get(), TimeRange.holding(range), api);
             meant.notes().forEach(notices::note);
             if (meant.traceId().isEmpty()) {
-                return new ServerTraces(api, parse(meant.query()), range, notices);
+                return new ServerTraceSource(api, parse(meant.query()), range, notices);
             }
             ids.add(TraceId.fromHex(meant.traceId().get()));
         }
-        return new ServerTracesById(api, ids, notices);
+        return new ServerTraceFetcher(api, ids, notices);
     }
 
-    private ExportSource stored(Storage opened, Optional<String> text, Range<Instant> range)
+    private ExportSource stored(CommandStorage opened, Optional<String> text, Range<Instant> range)
             throws IOException, CommandFailedException {
-        if (selection.contains(LastRequest.NAME)) {
+        if (selection.contains(LastTraceSelector.NAME)) {
             throw wrong("'last' needs a server, since storage lacks the newest traces");
         }
-        StoredTraces stored =
-                StoredTraces.of(opened, Storage.tenant(connection.tenant(), spec), notices);
+        StorageTraceSource stored =
+                StorageTraceSource.of(
+                        opened, CommandStorage.tenant(connection.tenant(), spec), notices);
         if (text.isEmpty()) {
             selection.forEach(id -> ids.add(TraceId.fromHex(id)));
             return stored.withIds(ids);
         }
-        String query = TypedQuery.completed(text.get());
-        if (!TypedText.isQuery(query)) {
+        String query = CommandLineQuery.completed(text.get());
+        if (!FreeTextTranslator.isQuery(query)) {
             TraceIdText.in(query).stream()
                     .filter(TraceIdText::isCertain)
                     .findFirst()
@@ -224,10 +226,10 @@ public final class ExportCommand implements Callable<Integer> {
             if (!ids.isEmpty()) {
                 return stored.withIds(ids);
             }
-            TypedText typed =
-                    TypedText.of(
+            FreeTextTranslator typed =
+                    FreeTextTranslator.of(
                             query,
-                            TypedText.needsAttributes(query)
+                            FreeTextTranslator.needsAttributes(query)
                                     ? stored.attributes(range)
                                     : KnownAttributes.NONE);
             query = typed.query();
@@ -249,7 +251,7 @@ public final class ExportCommand implements Callable<Integer> {
     private int write(ExportSource source, Format chosen)
             throws IOException, CommandFailedException {
         try (OutputFile destination = new OutputFile(file)) {
-            CountedOutput written = write(source, chosen, destination);
+            CountingTraceOutput written = write(source, chosen, destination);
             String summary =
                     Quantity.count(written.traces(), "trace")
                             + ", "
@@ -286,18 +288,18 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    private CountedOutput write(ExportSource source, Format chosen, OutputFile destination)
+    private CountingTraceOutput write(ExportSource source, Format chosen, OutputFile destination)
             throws IOException, CommandFailedException {
         try (OutputStream plain = destination.open();
                 OutputStream out =
                         new BufferedOutputStream(
                                 fileIs("gz") ? new GZIPOutputStream(plain, BUFFER_BYTES) : plain,
                                 BUFFER_BYTES);
-                CountedOutput output =
-                        new CountedOutput(
+                CountingTraceOutput output =
+                        new CountingTraceOutput(
                                 switch (chosen) {
                                     case OTLP_JSON -> new OtlpJsonLines(out);
-                                    case PARQUET -> new SpanTableFile(out);
+                                    case PARQUET -> new SpanParquetFile(out);
                                     case CSV -> new SpanCsvFile(out, notices);
                                 },
                                 ids,

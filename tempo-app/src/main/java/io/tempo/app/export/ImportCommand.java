@@ -1,16 +1,16 @@
 package io.tempo.app.export;
 
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.ExitCodes;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.OtlpAssembler;
-import io.tempo.distributor.format.TraceFile;
+import io.tempo.distributor.format.TraceFileReader;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,13 +51,13 @@ public final class ImportCommand implements Callable<Integer> {
 
     @Mixin private ConnectionOptions connection;
 
-    private Notices notices;
+    private CommandWarnings notices;
 
     @Override
     public Integer call() throws CommandFailedException {
-        notices = new Notices(spec.commandLine().getErr());
+        notices = new CommandWarnings(spec.commandLine().getErr());
         boolean complete = true;
-        try (TempoApi receiver = connection.openReceiver(endpoint)) {
+        try (TempoApiClient receiver = connection.openReceiver(endpoint)) {
             receiver.header("x-tempo-warnings", "true");
             for (Path file : files) {
                 SpanUpload upload =
@@ -78,7 +78,7 @@ public final class ImportCommand implements Callable<Integer> {
         boolean readable = true;
         try {
             try (InputStream in = name.equals("-") ? System.in : Files.newInputStream(file)) {
-                TraceFile.read(in, Long.MAX_VALUE, OtlpAssembler.Memory.UNLIMITED, upload)
+                TraceFileReader.read(in, Long.MAX_VALUE, OtlpAssembler.Memory.UNLIMITED, upload)
                         .forEach(warning -> notices.warn(name + ": " + warning));
             } catch (RequestException e) {
                 readable = false;

@@ -8,9 +8,9 @@ import com.google.common.base.Ascii;
 
 import de.siegmar.fastcsv.writer.CsvWriter;
 
-import io.tempo.app.terminal.Notices;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.core.columns.AttributeColumns;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.ValueType;
@@ -88,7 +88,7 @@ final class SpanCsvFile implements TraceOutput {
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.").withZone(ZoneOffset.UTC);
 
     private final OutputStream out;
-    private final Notices notices;
+    private final CommandWarnings notices;
     private final TemporaryFolder folder = TemporaryFolder.create("tempo-export");
     private final Path waiting = folder.path().resolve("spans");
     private final DataOutputStream batches =
@@ -99,7 +99,7 @@ final class SpanCsvFile implements TraceOutput {
     /** The attributes that have a column, with their scope. */
     private final SortedSet<String> keys = new TreeSet<>();
 
-    SpanCsvFile(OutputStream out, Notices notices) throws IOException {
+    SpanCsvFile(OutputStream out, CommandWarnings notices) throws IOException {
         this.out = out;
         this.notices = notices;
     }
@@ -116,11 +116,11 @@ final class SpanCsvFile implements TraceOutput {
                     columns.resourceAttributes,
                     columns.spanResource[span],
                     resourceKeys);
-            if (!LoggedExceptions.isSpan(columns, span)) {
+            if (!LogRecordSpans.isSpan(columns, span)) {
                 addKeys("span.", columns, columns.spanAttributes, span, spanKeys);
             }
         }
-        byte[] batch = SpanTableFile.withEvents(columns, layout);
+        byte[] batch = SpanParquetFile.withEvents(columns, layout);
         batches.writeInt(batch.length);
         batches.write(batch);
         batchCount++;
@@ -230,17 +230,20 @@ final class SpanCsvFile implements TraceOutput {
                 traceId = cell(c.traceId(c.spanTrace[span]).toHex());
             }
             row.add(traceId);
-            row.add(cell(SpanRows.hex(c.spanId[span], c.spanIdLength[span])));
-            row.add(cell(SpanRows.hex(c.spanParentId[span], c.spanParentIdLength[span])));
+            row.add(cell(SpanTableRowBuilder.hex(c.spanId[span], c.spanIdLength[span])));
+            row.add(
+                    cell(
+                            SpanTableRowBuilder.hex(
+                                    c.spanParentId[span], c.spanParentIdLength[span])));
             row.add(text(c.resourceServiceName[resource]));
             row.add(text(c.spanName[span]));
-            row.add(SpanRows.kind(c.spanKind[span]));
+            row.add(SpanTableRowBuilder.kind(c.spanKind[span]));
             row.add(time(c.spanStartNanos[span]));
             row.add(
                     BigDecimal.valueOf(Math.max(0, c.spanDurationNanos[span]), 6)
                             .stripTrailingZeros()
                             .toPlainString());
-            row.add(SpanRows.status(c.spanStatusCode[span]));
+            row.add(SpanTableRowBuilder.status(c.spanStatusCode[span]));
             row.add(text(c.spanStatusMessage[span]));
             row.add(text(c.scopeName[scope]));
             row.add(text(c.scopeVersion[scope]));

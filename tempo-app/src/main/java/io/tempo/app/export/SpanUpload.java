@@ -2,18 +2,18 @@ package io.tempo.app.export;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTracePartialSuccess;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.distributor.format.TraceFile;
+import io.tempo.distributor.format.TraceFileReader;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.function.Consumer;
 
 /** Sends the spans of one file to an OTLP/HTTP receiver, in requests of about a megabyte. */
-final class SpanUpload implements TraceFile.Output {
+final class SpanUpload implements TraceFileReader.Output {
 
     private static final int REQUEST_BYTES = 1 << 20;
 
@@ -27,7 +27,7 @@ final class SpanUpload implements TraceFile.Output {
         }
     }
 
-    private final TempoApi receiver;
+    private final TempoApiClient receiver;
     private final Consumer<String> warnings;
 
     /** Concatenated protobuf requests form one request. */
@@ -40,7 +40,7 @@ final class SpanUpload implements TraceFile.Output {
     private TraceId firstTrace;
 
     /** {@code warnings} gets the receiver's remarks on requests that it has stored. */
-    SpanUpload(TempoApi receiver, Consumer<String> warnings) {
+    SpanUpload(TempoApiClient receiver, Consumer<String> warnings) {
         this.warnings = warnings;
         this.receiver = receiver;
     }

@@ -1,10 +1,10 @@
 package io.tempo.app.loadgen;
 
 import io.tempo.app.client.TokenOption;
-import io.tempo.core.client.HostUnderscore;
+import io.tempo.core.client.UnderscoreHostNames;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.load.RequestSource;
-import io.tempo.core.load.Traffic;
+import io.tempo.core.load.TrafficPattern;
 import io.tempo.core.model.TenantId;
 
 import picocli.CommandLine.Command;
@@ -61,7 +61,7 @@ public final class LoadGenCommand implements Callable<Integer> {
                 "long: 12 traces that never end",
                 "tenants: a trickle from many tenants"
             })
-    private Traffic shape;
+    private TrafficPattern shape;
 
     @Option(
             names = "--spans",
@@ -104,7 +104,7 @@ public final class LoadGenCommand implements Callable<Integer> {
 
     @Option(
             names = "--tenants",
-            defaultValue = "" + Traffic.DEFAULT_TENANTS,
+            defaultValue = "" + TrafficPattern.DEFAULT_TENANTS,
             description =
                     "tenants of the shape tenants, named <tenant>-<number> (default:"
                             + " ${DEFAULT-VALUE})")
@@ -121,9 +121,9 @@ public final class LoadGenCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         spans = spans == null ? shape.spans() : spans;
         connections = connections == null ? shape.connections() : connections;
-        onlyWith(Traffic.BULK, "--traces-per-request");
-        onlyWith(Traffic.BULK, "--spans-per-trace");
-        onlyWith(Traffic.TENANTS, "--tenants");
+        onlyWith(TrafficPattern.BULK, "--traces-per-request");
+        onlyWith(TrafficPattern.BULK, "--spans-per-trace");
+        onlyWith(TrafficPattern.TENANTS, "--tenants");
         tracesPerRequest =
                 givenTracesPerRequest != null
                         ? givenTracesPerRequest
@@ -165,12 +165,12 @@ public final class LoadGenCommand implements Callable<Integer> {
     }
 
     private RequestSource requests() {
-        return shape == Traffic.BULK
+        return shape == TrafficPattern.BULK
                 ? new LoadShape(seed, tracesPerRequest, spansPerTrace)
                 : shape.requests(seed);
     }
 
-    private void onlyWith(Traffic needed, String option) {
+    private void onlyWith(TrafficPattern needed, String option) {
         if (shape != needed && spec.commandLine().getParseResult().hasMatchedOption(option)) {
             throw new ParameterException(
                     spec.commandLine(), option + " applies only to --shape=" + needed);
@@ -179,7 +179,7 @@ public final class LoadGenCommand implements Callable<Integer> {
 
     /** Requests are made whole, one for each connection. */
     private void checkMemory() {
-        if (shape != Traffic.BULK) {
+        if (shape != TrafficPattern.BULK) {
             return;
         }
         double needed = connections * LoadShape.memoryBytes(tracesPerRequest, spansPerTrace);
@@ -222,7 +222,7 @@ public final class LoadGenCommand implements Callable<Integer> {
         }
         throw new ParameterException(
                 spec.commandLine(),
-                HostUnderscore.problem(given)
+                UnderscoreHostNames.problem(given)
                         .map(problem -> "--endpoint: " + problem)
                         .orElse("--endpoint takes host:port: got " + given));
     }

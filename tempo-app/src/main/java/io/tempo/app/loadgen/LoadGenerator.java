@@ -3,7 +3,7 @@ package io.tempo.app.loadgen;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
 import io.tempo.core.load.LoadRequest;
 import io.tempo.core.load.RequestSource;
-import io.tempo.core.load.Traffic;
+import io.tempo.core.load.TrafficPattern;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -36,7 +36,7 @@ final class LoadGenerator {
      *
      * @param rate spans a second over all connections; 0 for no limit
      * @param requests makes the source of each thread
-     * @param tenant see {@link Traffic#tenant}; null for none
+     * @param tenant see {@link TrafficPattern#tenant}; null for none
      * @param authorization the value of that header
      */
     record Settings(
@@ -46,7 +46,7 @@ final class LoadGenerator {
             long spans,
             double rate,
             int connections,
-            Traffic shape,
+            TrafficPattern shape,
             Supplier<RequestSource> requests,
             String tenant,
             int tenants,
@@ -107,7 +107,7 @@ final class LoadGenerator {
 
     /** Sends requests until enough are on their way; gives the time that each took. */
     private long[] send(long startNanos) {
-        Traffic shape = settings.shape();
+        TrafficPattern shape = settings.shape();
         RequestSource source = settings.requests().get();
         long[] latencies = new long[64];
         int count = 0;

@@ -1,7 +1,7 @@
 package io.tempo.app.peers;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.tasks.PeriodicTask;
 
@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 
-/** Runs the periodic work of a {@link Peer}; a long takeover or poll delays no heartbeat. */
+/**
+ * Runs the periodic work of a {@link PeerLifecycle}; a long takeover or poll delays no heartbeat.
+ */
 public final class PeerTasks implements AutoCloseable {
     /** A takeover can begin as soon as a call has failed, so it is considered more often. */
     private static final Duration TAKEOVER_INTERVAL = Duration.ofSeconds(1);
@@ -22,7 +24,7 @@ public final class PeerTasks implements AutoCloseable {
     private volatile long heartbeatNanos;
 
     /** Tasks that are idle until they are started. */
-    public PeerTasks(Peer peer, PeerClient client, Duration tick, MeterRegistry metrics) {
+    public PeerTasks(PeerLifecycle peer, PeerClient client, Duration tick, MeterRegistry metrics) {
         this.tick = tick;
         this.heartbeats =
                 new PeriodicTask(
@@ -61,7 +63,7 @@ public final class PeerTasks implements AutoCloseable {
         return Collections.max(List.of(left, tick.dividedBy(10)));
     }
 
-    private void heartbeat(Peer peer, PeerClient client) throws IOException {
+    private void heartbeat(PeerLifecycle peer, PeerClient client) throws IOException {
         heartbeatNanos = System.nanoTime();
         peer.heartbeat();
         client.retain(peer.membership().members());

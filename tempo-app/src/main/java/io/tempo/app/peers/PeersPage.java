@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.MembershipSnapshot;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.server.StatusPage;
 
@@ -18,7 +18,7 @@ public final class PeersPage {
 
     private PeersPage() {}
 
-    public static StatusPage of(Peer peer, PeerClient client) {
+    public static StatusPage of(PeerLifecycle peer, PeerClient client) {
         return new StatusPage("/status/peers", "Instances", () -> json(peer.membership(), client));
     }
 

@@ -2,7 +2,7 @@ package io.tempo.app.peers;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.scheduler.BackendScheduler;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.ProcessLocks;
 import io.tempo.core.storage.lease.SharedState;
@@ -69,7 +69,7 @@ public final class SecondWriterCheck implements AutoCloseable {
     static Optional<String> warning(
             ObjectStore store, String self, Optional<SharedState.Holder> before)
             throws IOException {
-        if (Peer.hasMembers(store)) {
+        if (PeerLifecycle.hasMembers(store)) {
             return Optional.of(
                     "replicas with peers.enabled use this store, or have ended without flushing"
                             + " their spans. Set peers.enabled: true here too; until then results"

@@ -57,26 +57,26 @@ final class AllInOne implements Composition {
         RecentRequests received =
                 peers ? stored.inFront(RecentRequests.counter("distributor", shell.metrics())) : stored;
         shell.memory().pool().count("recent_requests", () -> peers ? 2 * requestBytes : requestBytes);
-        RecentParts recent =
+        RecentDataModule recent =
                 peers
-                        ? new PeerParts(shell, settings, backend, poller, stored)
-                        : new SingleProcessParts(shell, settings, backend, stored);
-        scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
+                        ? new ReplicaModule(shell, settings, backend, poller, stored)
+                        : new SingleProcessModule(shell, settings, backend, stored);
+        scheduler = BackendModule.scheduler(shell, store, blocks, poller, recent.recentSpans());
         if (!peers) {
             shell.serving(
                     "second-writer-check",
                     new SecondWriterCheck(
                             store.objects(),
-                            BackendParts.name(),
+                            BackendModule.name(),
                             scheduler::isActive,
                             shell.metrics()));
         }
         // The next start does what the worker has begun: this end must not wait for it.
-        BackendWorker worker = BackendParts.worker(shell, store, scheduler, Duration.ZERO);
+        BackendWorker worker = BackendModule.worker(shell, store, scheduler, Duration.ZERO);
         shell.intake("backend-worker", worker);
-        DiskWatch.add(shell);
+        DiskUsageMonitor.add(shell);
         shell.status().addPage(blocks);
-        TempoTwoLog.warning(shell.loaded()).ifPresent(LoggerFactory.getLogger(TempoTwoLog.class)::warn);
+        TempoTwoWalCheck.warning(shell.loaded()).ifPresent(LoggerFactory.getLogger(TempoTwoWalCheck.class)::warn);
         shell.addDownscaleHooks();
         intake = new Intake(shell);
         shell.listen();

@@ -31,7 +31,8 @@ final class BackendSchedulerProcess implements Composition {
                         blocks,
                         true,
                         () -> scheduler != null && scheduler.isActive());
-        scheduler = BackendParts.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
+        scheduler =
+                BackendModule.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
         shell.grpc(server ->
                 SchedulerServer.register(
                         server,
@@ -46,6 +47,7 @@ final class BackendSchedulerProcess implements Composition {
         IngestConfig.Kafka kafka = shell.config().ingest().kafka();
         return kafka.address().isEmpty()
                 ? RecentSpans.NONE
-                : new LoggedSpans(new SpanLogSurvey(kafka, shell.clock()), kafka, store.objects());
+                : new KafkaRecentSpans(
+                        new SpanLogSurvey(kafka, shell.clock()), kafka, store.objects());
     }
 }

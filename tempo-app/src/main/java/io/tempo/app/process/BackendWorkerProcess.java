@@ -26,7 +26,7 @@ final class BackendWorkerProcess implements Composition {
                                 shell.internalToken()));
         shell.listen();
         BackendWorker worker =
-                BackendParts.worker(
+                BackendModule.worker(
                         shell, store, scheduler, config.backendWorker().finishOnShutdownTimeout());
         shell.intake("backend-worker", worker, worker::unreadyReason);
         shell.showNote(worker::waitingReason);

@@ -19,7 +19,7 @@ interface Composition {
             case LIVE_STORE -> new LiveStoreProcess();
             case BACKEND_SCHEDULER -> new BackendSchedulerProcess();
             case BACKEND_WORKER -> new BackendWorkerProcess();
-            case METRICS_GENERATOR -> new GeneratorProcess();
+            case METRICS_GENERATOR -> new MetricsGeneratorProcess();
         };
     }
 
@@ -37,7 +37,7 @@ interface Composition {
         return Optional.empty();
     }
 
-    /** A line to print at the start, after those of {@link Addresses}. */
+    /** A line to print at the start, after those of {@link ListenAddresses}. */
     default Optional<String> dataLocation(Shell shell) {
         return Optional.empty();
     }

@@ -18,7 +18,7 @@ import io.tempo.core.storage.azure.MissingWorkloadIdentityException;
 import io.tempo.distributor.Receivers;
 import io.tempo.distributor.forward.Forwarders;
 import io.tempo.metricsgen.MetricsGenerator;
-import io.tempo.metricsgen.kafka.LogReader;
+import io.tempo.metricsgen.kafka.GeneratorKafkaConsumer;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.remotewrite.RemoteWrite;
 import io.tempo.querier.remote.DnsResolver;
@@ -58,7 +58,7 @@ final class ConfigurationCheck {
     static List<ConfigProblem> run(LoadedConfig loaded) {
         ConfigurationCheck check = new ConfigurationCheck(loaded);
         check.limitsOfTenants();
-        check.attempt(() -> OverridesPart.check(check.config));
+        check.attempt(() -> OverridesModule.check(check.config));
         check.listeners();
         check.target();
         if (!check.problems.isEmpty()) {
@@ -104,7 +104,7 @@ final class ConfigurationCheck {
     }
 
     private void listeners() {
-        attempt(() -> new Security(config, Clock.systemUTC(), new SimpleMeterRegistry()).close());
+        attempt(() -> new AuthModule(config, Clock.systemUTC(), new SimpleMeterRegistry()).close());
         attempt(() -> Listeners.tls("http", config.server(), config.server().httpTlsConfig()));
         attempt(() -> Listeners.tls("grpc", config.server(), config.server().grpcTlsConfig()));
         if (config.internalServer().enable()) {
@@ -119,8 +119,8 @@ final class ConfigurationCheck {
                 receivers();
                 storage();
                 metrics();
-                TempoTwoLog.warning(loaded).map(loaded::problem).ifPresent(warnings::add);
-                attempt(() -> AlertsPart.check(config));
+                TempoTwoWalCheck.warning(loaded).map(loaded::problem).ifPresent(warnings::add);
+                attempt(() -> AlertingModule.check(config));
             }
             case DISTRIBUTOR -> {
                 receivers();
@@ -135,7 +135,7 @@ final class ConfigurationCheck {
             case QUERY_FRONTEND -> {
                 storage();
                 spanLog();
-                attempt(() -> AlertsPart.check(config));
+                attempt(() -> AlertingModule.check(config));
             }
             case QUERIER -> {
                 storage();
@@ -158,7 +158,7 @@ final class ConfigurationCheck {
             }
             case METRICS_GENERATOR -> {
                 spanLog();
-                attempt(() -> LogReader.check(config));
+                attempt(() -> GeneratorKafkaConsumer.check(config));
                 metrics();
             }
         }

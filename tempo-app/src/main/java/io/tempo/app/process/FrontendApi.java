@@ -1,18 +1,18 @@
 package io.tempo.app.process;
 
-import io.tempo.app.ui.Settings;
+import io.tempo.app.ui.UiSettings;
 import io.tempo.app.ui.WebUi;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.schema.HostName;
-import io.tempo.core.server.CrossOrigin;
+import io.tempo.core.server.CorsDecorator;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.lease.SharedState;
-import io.tempo.distributor.FileConversion;
+import io.tempo.distributor.TraceFileConversionApi;
 import io.tempo.querier.api.QueryApi;
-import io.tempo.querier.api.pins.PinRules;
+import io.tempo.querier.api.pins.PinPolicy;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.ResultCache;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
@@ -65,31 +65,31 @@ final class FrontendApi {
                         new QueriesInProgress(config.server().gracefulShutdownTimeout()));
         String prefix = config.httpApiPrefix() + "/api/";
         api.register(shell.http(), config.httpApiPrefix());
-        PinRules pinRules =
-                new PinRules(
+        PinPolicy pinRules =
+                new PinPolicy(
                         tenant -> shell.tenants().overrides().forTenant(tenant).pins(),
                         redactions(shell, store)::version);
         api.registerPins(shell.http(), config.httpApiPrefix(), store.pins(), pinRules);
-        FileConversion.register(shell.http(), config.httpApiPrefix(), frontend.answerBudget());
+        TraceFileConversionApi.register(shell.http(), config.httpApiPrefix(), frontend.answerBudget());
         queries.watch(shell.http(), prefix);
-        shell.http().decoratorUnder(prefix, CrossOrigin.forQueries(config.queryFrontend().cors()));
+        shell.http().decoratorUnder(prefix, CorsDecorator.forQueries(config.queryFrontend().cors()));
         WebUi.register(
                 shell.http(),
                 config.httpApiPrefix(),
-                new Settings(config, shell.loaded().zeroConfig(), shell.tenants()::queryLimits, shell.storedSize(blocks)::of));
-        AlertsPart.add(shell, frontend, blocks);
+                new UiSettings(config, shell.loaded().zeroConfig(), shell.tenants()::queryLimits, shell.storedSize(blocks)::of));
+        AlertingModule.add(shell, frontend, blocks);
         shell.grpc(server -> api.registerStreams(server, config.httpApiPrefix()));
         shell.grpc(server -> queries.watchStreams(server, config.httpApiPrefix()));
     }
 
     /** The redactions as they are in the store, whichever process carries them out. */
-    static Redactions redactions(Shell shell, BlockStore store) {
+    static RedactionManager redactions(Shell shell, BlockStore store) {
         SharedState state =
                 new SharedState(
                         store.objects(),
                         BackendScheduler.STATE,
                         "query-frontend " + HostName.get(),
                         shell.clock());
-        return Redactions.of(state, store.objects(), shell.clock());
+        return RedactionManager.of(state, store.objects(), shell.clock());
     }
 }

@@ -13,11 +13,11 @@ import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
-import io.tempo.core.server.Refusals;
+import io.tempo.core.server.ErrorResponses;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.Receivers;
@@ -53,7 +53,7 @@ final class Intake {
         if (shell.config().distributor().usage().costAttribution().enabled()) {
             HttpService page =
                     (ctx, _) -> HttpResponse.of(() -> usage(ctx), ctx.blockingTaskExecutor());
-            shell.http().route().get("/usage_metrics").build(Access.READ.apply(page));
+            shell.http().route().get("/usage_metrics").build(RoutePermission.READ.apply(page));
         }
     }
 
@@ -62,7 +62,7 @@ final class Intake {
         try {
             shell.gate().checkViewer(ctx.request().headers());
         } catch (RequestException e) {
-            return Refusals.answer(ctx.request().headers(), e);
+            return ErrorResponses.answer(ctx.request().headers(), e);
         }
         Optional<Identity> caller = Requester.of(ctx).identity();
         return HttpResponse.of(
@@ -134,7 +134,7 @@ final class Intake {
         receivers = new Receivers(distributor, shell.gate(), bodies);
         shell.intake("distributor", receivers)
                 .start(config.receivers(), shell.config().multitenancyEnabled());
-        Security.warnIfUdpExposed(receivers.udpAddresses());
+        AuthModule.warnIfUdpExposed(receivers.udpAddresses());
     }
 
     /** Of OTLP/HTTP; 0 if that is not configured. */

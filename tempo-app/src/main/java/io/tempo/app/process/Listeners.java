@@ -7,13 +7,13 @@ import io.tempo.core.config.InternalServerConfig;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.config.ServerConfig;
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.Keepalive;
 import io.tempo.core.server.ListenAddress;
 import io.tempo.core.server.ListenerTls;
-import io.tempo.core.server.PlainErrors;
+import io.tempo.core.server.PlainTextErrorHandler;
 import io.tempo.core.server.RequestDurations;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.ServerDefaults;
 import io.tempo.core.server.Timeouts;
 
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class Listeners implements AutoCloseable {
      *
      * @throws IOException naming the key, and the file, of a certificate or key that cannot be used
      */
-    Listeners(ServerConfig config, InternalServerConfig second, Gate gate, RequestDurations durations)
+    Listeners(ServerConfig config, InternalServerConfig second, AuthGate gate, RequestDurations durations)
             throws IOException {
         http =
                 listener(
@@ -118,7 +118,7 @@ final class Listeners implements AutoCloseable {
                 config.tlsMinVersion());
     }
 
-    private static ServerBuilder internal(InternalServerConfig config, Gate gate)
+    private static ServerBuilder internal(InternalServerConfig config, AuthGate gate)
             throws IOException {
         InetSocketAddress address =
                 ListenAddress.of(config.httpListenAddress(), config.httpListenPort());
@@ -126,13 +126,13 @@ final class Listeners implements AutoCloseable {
     }
 
     private static ServerBuilder listener(
-            InetSocketAddress address, ListenerTls tls, Gate gate, int maxConnections) {
+            InetSocketAddress address, ListenerTls tls, AuthGate gate, int maxConnections) {
         ServerBuilder server =
-                Servers.builder(address, tls, gate, STOP_TIME)
+                ServerDefaults.builder(address, tls, gate, STOP_TIME)
                         .maxRequestLength(1 << 20)
                         .http1MaxInitialLineLength(MAX_URL_BYTES)
                         .http2MaxHeaderListSize(MAX_URL_BYTES)
-                        .errorHandler(new PlainErrors());
+                        .errorHandler(new PlainTextErrorHandler());
         return maxConnections > 0 ? server.maxNumConnections(maxConnections) : server;
     }
 
@@ -176,7 +176,7 @@ final class Listeners implements AutoCloseable {
     private int open(ServerBuilder builder) throws IOException {
         Server server = builder.build();
         servers.add(server);
-        return Servers.start(server);
+        return ServerDefaults.start(server);
     }
 
     int httpPort() {
@@ -189,6 +189,6 @@ final class Listeners implements AutoCloseable {
 
     @Override
     public void close() {
-        Servers.stop(servers);
+        ServerDefaults.stop(servers);
     }
 }

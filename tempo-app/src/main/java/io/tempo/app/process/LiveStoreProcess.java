@@ -6,7 +6,7 @@ import io.tempo.core.memory.UsableProcessors;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.livestore.kafka.KafkaLiveStore;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.remote.LiveStoreServer;
 
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class LiveStoreProcess implements Composition {
         int jobs = UsableProcessors.count();
         LiveStoreServer server =
                 new LiveStoreServer(
-                        new PartitionReader(
+                        new PartitionJobRunner(
                                 store,
                                 jobs,
                                 config.liveStore().failOnHighLag(),

@@ -2,8 +2,8 @@ package io.tempo.app.process;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Target;
-import io.tempo.core.memory.Heap;
-import io.tempo.core.memory.HeapBreaker;
+import io.tempo.core.memory.HeapCircuitBreaker;
+import io.tempo.core.memory.HeapMonitor;
 import io.tempo.core.memory.HeapTrimmer;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.MemoryPool;
@@ -39,7 +39,7 @@ final class ProcessMemory implements AutoCloseable {
     private final Target target;
     private final boolean multitenant;
     private final MeterRegistry metrics;
-    private final Heap heap = Heap.ofThisJvm();
+    private final HeapMonitor heap = HeapMonitor.ofThisJvm();
     private final long heapBytes = Runtime.getRuntime().maxMemory();
     private final Map<MemoryShare, MemoryAccount> accounts = new ConcurrentHashMap<>();
     private final MemoryPool pool;
@@ -101,10 +101,11 @@ final class ProcessMemory implements AutoCloseable {
     }
 
     /**
-     * Adds a {@link HeapBreaker} and a {@link HeapTrimmer}, if the process has the JVM to itself.
+     * Adds a {@link HeapCircuitBreaker} and a {@link HeapTrimmer}, if the process has the JVM to
+     * itself.
      */
     void watchHeap(Runnable onStall) {
-        HeapBreaker breaker = new HeapBreaker(pool, heap, onStall, metrics);
+        HeapCircuitBreaker breaker = new HeapCircuitBreaker(pool, heap, onStall, metrics);
         HeapTrimmer trimmer = new HeapTrimmer(HeapTrimmer.HeapSize.ofThisJvm());
         long began = System.nanoTime();
         checkHeap =

@@ -34,8 +34,8 @@ final class QuerierProcess implements Composition {
         shell.page(pages.liveStores(owners));
         shell.listen();
         int processors = UsableProcessors.count();
-        Queriers queriers =
-                Queriers.of(
+        QuerierFactory queriers =
+                QuerierFactory.of(
                         shell,
                         store,
                         liveStores,

@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
@@ -64,7 +64,7 @@ final class QueriesInProgress implements DecoratingHttpServiceFunction, AutoClos
     public HttpResponse serve(HttpService query, ServiceRequestContext ctx, HttpRequest request)
             throws Exception {
         if (!begin()) {
-            return PlainText.of(
+            return PlainTextResponses.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
                     "the server is shutting down; retry on another instance");
         }

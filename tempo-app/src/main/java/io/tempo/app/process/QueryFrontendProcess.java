@@ -1,6 +1,6 @@
 package io.tempo.app.process;
 
-import io.tempo.app.cluster.Probes;
+import io.tempo.app.cluster.InstanceProbes;
 import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.RingMetrics;
 import io.tempo.backend.redaction.RedactionApi;
@@ -45,7 +45,7 @@ final class QueryFrontendProcess implements Composition {
         PartitionPages pages = shell.partitionPages();
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
-        shell.status().receive(Probes.ofComponents(config, shell.internalToken(), queue, owners, shell.clock()));
+        shell.status().receive(InstanceProbes.ofComponents(config, shell.internalToken(), queue, owners, shell.clock()));
         shell.status().addPage(blocks);
         shell.listen();
         // After the listeners, so that it ends before them, and with it what queriers wait for.

@@ -14,9 +14,9 @@ import io.prometheus.metrics.core.metrics.Info;
 import io.tempo.app.status.DownscaleHooks;
 import io.tempo.app.status.GrpcHealth;
 import io.tempo.app.status.LimitMetrics;
+import io.tempo.app.status.MetricHelp;
 import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.StatusPages;
-import io.tempo.app.status.MetricHelp;
 import io.tempo.app.status.TenantLabelLimit;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.AuthConfig;
@@ -28,12 +28,12 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.BuildInfo;
-import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.server.StatusPage;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
@@ -73,14 +73,14 @@ final class Shell implements AutoCloseable {
     private final CompletableFuture<String> failure = new CompletableFuture<>();
     private final Overrides overrides;
     private final TenantSettings tenants;
-    private final Gate gate;
+    private final AuthGate gate;
     private final Listeners listeners;
     private final Readiness.Service server;
-    private final Startup startup;
-    private final StatusPart status;
+    private final StartupSteps startup;
+    private final ClusterStatusModule status;
     private boolean listening;
     private IndexStore indexes;
-    private StoredSize storedSize;
+    private StorageUsageStatus storedSize;
     private ScanScheduler scans;
 
     private LocalObjectStore.Guard storeGuard;
@@ -99,7 +99,7 @@ final class Shell implements AutoCloseable {
         TenantLabelLimit.install(metrics, labelledTenants);
         metrics.config().meterFilter(new MetricHelp());
         memory = new ProcessMemory(config.target(), config.multitenancyEnabled(), metrics);
-        Security security = new Security(config, clock, metrics);
+        AuthModule security = new AuthModule(config, clock, metrics);
         gate = security.gate();
         try {
             listeners = new Listeners(config.server(), config.internalServer(), gate, requests);
@@ -122,8 +122,8 @@ final class Shell implements AutoCloseable {
                         loaded.positions().containsKey(TenantSettings.TRACE_LIMIT),
                         loaded.zeroConfig());
         server = readiness.service("server");
-        startup = new Startup(readiness);
-        status = new StatusPart(this, readiness);
+        startup = new StartupSteps(readiness);
+        status = new ClusterStatusModule(this, readiness);
     }
 
     private void bindMetrics() {
@@ -179,20 +179,20 @@ final class Shell implements AutoCloseable {
     /** The guard for all that use the folder of the blocks; call it before {@link #listen}. */
     LocalObjectStore.Guard storeGuard() {
         if (storeGuard == null) {
-            storeGuard = StoreFolder.watch(this);
+            storeGuard = StoreFolderCheck.watch(this);
         }
         return storeGuard;
     }
 
     /** The size of the blocks in the process's list. */
-    StoredSize storedSize(BlockList blocks) {
+    StorageUsageStatus storedSize(BlockList blocks) {
         if (storedSize == null) {
-            storedSize = new StoredSize(this, blocks);
+            storedSize = new StorageUsageStatus(this, blocks);
         }
         return storedSize;
     }
 
-    StatusPart status() {
+    ClusterStatusModule status() {
         return status;
     }
 
@@ -217,7 +217,7 @@ final class Shell implements AutoCloseable {
     }
 
     /** Checks the requests of every listener of this process. */
-    Gate gate() {
+    AuthGate gate() {
         return gate;
     }
 
@@ -289,8 +289,8 @@ final class Shell implements AutoCloseable {
 
     /** As {@link #page}, for a response that has one format. */
     void operatorRoute(String path, HttpService service) {
-        http().route().get(path).build(Access.OPERATOR.apply(service));
-        listeners.internal().ifPresent(second -> second.route().get(path).build(Access.OPERATOR.apply(service)));
+        http().route().get(path).build(RoutePermission.OPERATOR.apply(service));
+        listeners.internal().ifPresent(second -> second.route().get(path).build(RoutePermission.OPERATOR.apply(service)));
     }
 
     /** The HTTP server, to add routes to; before {@link #listen}. */
@@ -316,7 +316,7 @@ final class Shell implements AutoCloseable {
      *
      * @param activity what {@code /ready} says meanwhile: "reading the list of blocks"
      */
-    void onStart(String activity, Startup.Step step) {
+    void onStart(String activity, StartupSteps.Step step) {
         requireNotListening();
         startup.add(activity, step);
     }
@@ -347,7 +347,7 @@ final class Shell implements AutoCloseable {
             String mcp = config().httpApiPrefix() + "/api/mcp";
             config().auth()
                     .flatMap(AuthConfig::oidc)
-                    .ifPresent(oidc -> ProtectedResource.register(http(), mcp, oidc.issuer()));
+                    .ifPresent(oidc -> OAuthResourceMetadata.register(http(), mcp, oidc.issuer()));
         }
         http().decorator(startup);
         listening = true;
@@ -367,7 +367,7 @@ final class Shell implements AutoCloseable {
 
     /** From now on the process is ready unless a part is not. */
     void started() {
-        Security.warnIfExposed(gate);
+        AuthModule.warnIfExposed(gate);
         server.set(Readiness.State.RUNNING);
     }
 

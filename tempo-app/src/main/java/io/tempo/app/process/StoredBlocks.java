@@ -52,7 +52,7 @@ final class StoredBlocks {
             return ObjectStores.open(trace, shell.storeGuard(), shell.metrics());
         }
         Path note = config.liveStore().wal().path().resolve("last-bucket");
-        return AwaitedBucket.connect(trace, note, shell.metrics());
+        return LazilyOpenedBucket.connect(trace, note, shell.metrics());
     }
 
     /** As {@link #open}, for a process that does not {@link #poll} but caches what it reads. */

@@ -80,7 +80,7 @@ public final class TempoProcess implements AutoCloseable {
         try {
             NativeLibraries.load(libraries(loaded.config()));
             shell = new Shell(loaded);
-            OverridesPart.add(shell, loaded.effective().defaultLimits());
+            OverridesModule.add(shell, loaded.effective().defaultLimits());
             composition.start(shell);
             return new TempoProcess(shell, composition, began);
         } catch (IOException | RuntimeException e) {
@@ -108,7 +108,7 @@ public final class TempoProcess implements AutoCloseable {
         String file = shell.config().server().addressesFile();
         try {
             if (!file.isEmpty()) {
-                Addresses.of(shell.config(), this).write(Path.of(file));
+                ListenAddresses.of(shell.config(), this).write(Path.of(file));
             }
         } catch (IOException e) {
             shell.endsWith("server", CompletableFuture.completedFuture(e.getMessage()));
@@ -126,13 +126,13 @@ public final class TempoProcess implements AutoCloseable {
      * @param onStall runs when the JVM has spent a minute almost only in garbage collection
      */
     public void watchHeap(Runnable onStall) {
-        CollectorCheck.warn();
+        GarbageCollectorCheck.warn();
         shell.memory().watchHeap(onStall);
     }
 
     /** The addresses that it listens on, one a line. */
     public List<String> addresses() {
-        return Addresses.of(shell.config(), this).lines(shell.config().target());
+        return ListenAddresses.of(shell.config(), this).lines(shell.config().target());
     }
 
     /** Where the process keeps its data, and for how long; empty for single components. */

@@ -100,7 +100,7 @@ record TenantSettings(
 
     /** The retention of a tenant with these limits. */
     static RetentionPolicy retention(
-            Config config, io.tempo.core.config.Limits.Compaction limits, boolean retentionIsSet, boolean isUnconfigured) {
+            Config config, io.tempo.core.config.OverrideLimits.Compaction limits, boolean retentionIsSet, boolean isUnconfigured) {
         var common = config.backendWorker().compaction();
         boolean own = !limits.blockRetention().isZero();
         return new RetentionPolicy(

@@ -6,14 +6,14 @@
  * <p>The main groups of classes, each with the one to read first:
  *
  * <ul>
- *   <li>What every target has: {@code Shell}, with {@code Listeners}, {@code Security},
+ *   <li>What every target has: {@code Shell}, with {@code Listeners}, {@code AuthModule},
  *       {@code ProcessMemory} and {@code Parts}.
  *   <li>One {@code Composition} for each target: {@code AllInOne}, and {@code QuerierProcess} and
  *       its like.
- *   <li>Wiring that targets share: {@code Intake}, {@code FrontendApi}, {@code Queriers},
- *       {@code BackendParts}, {@code GeneratorPart}.
- *   <li>Recent data of a single process or a peer: {@code RecentParts}.
- *   <li>Checks: {@code ConfigurationCheck}, {@code CollectorCheck}, {@code DiskWatch}.
+ *   <li>Wiring that targets share: {@code Intake}, {@code FrontendApi}, {@code QuerierFactory},
+ *       {@code BackendModule}, {@code MetricsGeneratorModule}.
+ *   <li>Recent data of a single process or a peer: {@code RecentDataModule}.
+ *   <li>Checks: {@code ConfigurationCheck}, {@code GarbageCollectorCheck}, {@code DiskUsageMonitor}.
  * </ul>
  */
 package io.tempo.app.process;

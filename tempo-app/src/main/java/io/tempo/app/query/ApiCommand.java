@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.search.Caveats;
@@ -14,10 +14,10 @@ import java.util.Optional;
 /** A command with one request, shown as text or, with {@code --json}, as it came. */
 abstract class ApiCommand extends ClientCommand {
 
-    private TempoApi.Answer response;
+    private TempoApiClient.Answer response;
 
     /** The response, for {@link #show} and {@link #conclude} to bind it to a record. */
-    final TempoApi.Answer response() {
+    final TempoApiClient.Answer response() {
         return response;
     }
 
@@ -25,9 +25,9 @@ abstract class ApiCommand extends ClientCommand {
     abstract ApiRequest request();
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
-        TempoApi.Answer answer = api.get(request());
+        TempoApiClient.Answer answer = api.get(request());
         response = answer;
         JsonNode body = answer.json();
         if (json) {
@@ -43,7 +43,7 @@ abstract class ApiCommand extends ClientCommand {
     }
 
     /** What the result lacks. */
-    Caveats caveats(TempoApi.Answer answer, JsonNode body) {
+    Caveats caveats(TempoApiClient.Answer answer, JsonNode body) {
         return answer.caveats(body);
     }
 
@@ -59,7 +59,7 @@ abstract class ApiCommand extends ClientCommand {
      *
      * @throws CommandFailedException if the answer lacks what was asked for
      */
-    void conclude(JsonNode answer, boolean json, TempoApi api) throws CommandFailedException {}
+    void conclude(JsonNode answer, boolean json, TempoApiClient api) throws CommandFailedException {}
 
     /**
      * Shows an answer.

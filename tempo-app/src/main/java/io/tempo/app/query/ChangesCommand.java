@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeExpression;
@@ -29,7 +29,7 @@ import java.util.Set;
             "Without a baseline, it compares the last two runs of a service that was restarted in"
                     + " the time range, or else the range with the time before."
         })
-final class ChangesCommand extends SelectionCommand {
+final class ChangesCommand extends FilteredTracesCommand {
 
     @Option(
             names = "--baseline",
@@ -62,7 +62,7 @@ final class ChangesCommand extends SelectionCommand {
             description =
                     "exit with 5 if a finding is of one of these kinds: slower, errors, calls; and"
                             + " with 3 or 4 if the data cannot rule that out")
-    private List<ChangeGate.Kind> failOn = new ArrayList<>();
+    private List<RegressionGate.Kind> failOn = new ArrayList<>();
 
     @Option(
             names = "--threshold",
@@ -73,7 +73,7 @@ final class ChangesCommand extends SelectionCommand {
     private double thresholdPercent;
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (has("--threshold") && failOn.isEmpty()) {
             throw wrong("--threshold needs --fail-on");
@@ -116,9 +116,9 @@ final class ChangesCommand extends SelectionCommand {
     }
 
     @Override
-    void conclude(JsonNode answer, boolean json, TempoApi api) throws CommandFailedException {
+    void conclude(JsonNode answer, boolean json, TempoApiClient api) throws CommandFailedException {
         if (!failOn.isEmpty()) {
-            new ChangeGate(Set.copyOf(failOn), thresholdPercent)
+            new RegressionGate(Set.copyOf(failOn), thresholdPercent)
                     .check(response().as(ChangeReport.class), response().announced());
             notices.note("the gate passes");
         }

@@ -6,8 +6,8 @@ import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.Times;
 import io.tempo.querier.diagnosis.SampleSize;
+import io.tempo.querier.diagnosis.changes.AppRuns;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Runs;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 
 import java.io.PrintWriter;
@@ -64,7 +64,7 @@ final class ChangesText {
     }
 
     private static void printSides(ChangeReport report, Terminal terminal, PrintWriter out) {
-        Runs runs = report.runs();
+        AppRuns runs = report.runs();
         String newest = "";
         String previous = "";
         if (runs != null) {

@@ -1,11 +1,11 @@
 package io.tempo.app.query;
 
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.DisplayOptions;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeRange;
 
@@ -30,17 +30,17 @@ abstract class ClientCommand implements Callable<Integer> {
     @Option(names = "--json", description = "print the server's JSON response unchanged")
     private boolean json;
 
-    private TempoApi api;
+    private TempoApiClient api;
 
     /** Set before {@link #run}. */
-    Notices notices;
+    CommandWarnings notices;
 
     /**
      * Asks and prints.
      *
      * @param json whether JSON is wanted
      */
-    abstract void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    abstract void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException;
 
     static void printJson(String json, Terminal terminal, PrintWriter out) {
@@ -56,8 +56,8 @@ abstract class ClientCommand implements Callable<Integer> {
     public final Integer call() throws CommandFailedException {
         Terminal terminal = display.terminal(defaultWidth());
         PrintWriter out = spec.commandLine().getOut();
-        notices = new Notices(spec.commandLine().getErr());
-        try (TempoApi opened = connection.open()) {
+        notices = new CommandWarnings(spec.commandLine().getErr());
+        try (TempoApiClient opened = connection.open()) {
             api = opened;
             run(api, json, terminal, out);
             return notices.exitCode();
@@ -67,8 +67,8 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /** The query that a text stands for, which standard error shows. */
-    final TypedQuery.Meant meant(String text, TimeRange range) {
-        TypedQuery.Meant meant = TypedQuery.interpreted(text, range, api);
+    final CommandLineQuery.Meant meant(String text, TimeRange range) {
+        CommandLineQuery.Meant meant = CommandLineQuery.interpreted(text, range, api);
         meant.notes().forEach(notices::note);
         return meant;
     }

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.ServedTraces;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
+import io.tempo.app.client.TraceLookupResponse;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Quantity;
@@ -39,7 +39,7 @@ final class DiffCommand extends ClientCommand {
             arity = "0..1",
             paramLabel = "ID",
             description = "a trace's id, or last for the newest request (default: last)")
-    private String id = NamedTraces.LAST;
+    private String id = TraceArgumentResolver.LAST;
 
     @Parameters(
             index = "1",
@@ -53,17 +53,19 @@ final class DiffCommand extends ClientCommand {
     private record Side(String id, NamedSpan top, TraceOperations operations) {}
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         try {
-            NamedTraces.check(id);
-            NamedTraces.check(otherId == null ? id : otherId);
+            TraceArgumentResolver.check(id);
+            TraceArgumentResolver.check(otherId == null ? id : otherId);
         } catch (IllegalArgumentException e) {
             throw wrong(Cells.clean(e.getMessage()));
         }
-        Side one = read(NamedTraces.idOf(id, api, notices), api);
+        Side one = read(TraceArgumentResolver.idOf(id, api, notices), api);
         String second =
-                otherId == null ? before(one, api) : NamedTraces.idOf(otherId, api, notices);
+                otherId == null
+                        ? before(one, api)
+                        : TraceArgumentResolver.idOf(otherId, api, notices);
         Side other = read(second, api);
         boolean isOlder = one.operations().startNanos() <= other.operations().startNanos();
         Side base = isOlder ? one : other;
@@ -82,17 +84,18 @@ final class DiffCommand extends ClientCommand {
         print(changes, terminal, out);
     }
 
-    private Side read(String traceId, TempoApi api) throws CommandFailedException {
-        ServedTraces trace = api.trace(new ApiRequest("api", "v2", "traces", traceId));
+    private Side read(String traceId, TempoApiClient api) throws CommandFailedException {
+        TraceLookupResponse trace = api.trace(new ApiRequest("api", "v2", "traces", traceId));
         notices.report(trace.caveats());
         TraceOperations operations =
-                TraceOperations.withoutAttributes(NamedTraces.table(traceId, trace, notices));
+                TraceOperations.withoutAttributes(
+                        TraceArgumentResolver.table(traceId, trace, notices));
         int top = new TraceTree(TraceSpans.of(operations)).firstRoot();
         return new Side(traceId, operations.spans().get(top), operations);
     }
 
     /** The id of the newest earlier trace that begins with the same operation. */
-    private String before(Side side, TempoApi api) throws CommandFailedException {
+    private String before(Side side, TempoApiClient api) throws CommandFailedException {
         NamedSpan top = side.top();
         String service = side.top().service();
         String query =
@@ -101,7 +104,7 @@ final class DiffCommand extends ClientCommand {
                                 service.isEmpty() ? "nil" : TextNode.valueOf(service),
                                 TextNode.valueOf(top.operation()));
         long start = side.operations().startNanos();
-        return NamedTraces.newest(
+        return TraceArgumentResolver.newest(
                         query,
                         TimeUnit.NANOSECONDS.toSeconds(start) + 2,
                         trace -> trace.path("startTimeUnixNano").asLong() < start,

@@ -21,7 +21,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Groups errors by where and how they began, and shows who is affected.")
-final class ErrorsCommand extends SelectionCommand {
+final class ErrorsCommand extends FilteredTracesCommand {
 
     @Option(
             names = "--group",
@@ -176,7 +176,7 @@ final class ErrorsCommand extends SelectionCommand {
     }
 
     private static String error(JsonNode group) {
-        return CauseText.error(
+        return RootCauseText.error(
                 group.path("service").asText(),
                 group.path("operation").asText(),
                 group.path("exceptionType").asText(),

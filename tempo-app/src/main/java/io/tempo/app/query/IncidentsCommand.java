@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.Times;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
@@ -21,7 +21,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Lists incidents, with their times and root causes.")
-final class IncidentsCommand extends SelectionCommand {
+final class IncidentsCommand extends FilteredTracesCommand {
 
     @Option(
             names = "--id",
@@ -75,7 +75,7 @@ final class IncidentsCommand extends SelectionCommand {
                 .forEach(field ->
                         lines.add(
                                 ChangesText.share(
-                                        TempoApi.bind(field, ErrorImpact.Field.class),
+                                        TempoApiClient.bind(field, ErrorImpact.Field.class),
                                         "other calls")));
         JsonNode release = incident.path("release");
         if (release.isObject()) {

@@ -18,7 +18,7 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Lists what each service calls, the failing connections first.")
-final class MapCommand extends SelectionCommand {
+final class MapCommand extends FilteredTracesCommand {
 
     @Override
     ApiRequest request() {

@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.Terminal;
@@ -66,7 +66,7 @@ final class MetricsCommand extends ApiCommand {
         if (step != null && TimeExpression.duration(step).filter(d -> d.isPositive()).isEmpty()) {
             throw wrong("--step takes a duration such as 30s: got " + Cells.clean(step));
         }
-        if (TypedQuery.isSearch(query)) {
+        if (CommandLineQuery.isSearch(query)) {
             throw wrong("this query finds traces: add | rate(), or run 'tempo query search'");
         }
         return new ApiRequest("api", "metrics", instant ? "query" : "query_range")
@@ -77,7 +77,7 @@ final class MetricsCommand extends ApiCommand {
 
     /** The message of a complete response is only a warning, and leaves the exit code as it is. */
     @Override
-    Caveats caveats(TempoApi.Answer answer, JsonNode body) {
+    Caveats caveats(TempoApiClient.Answer answer, JsonNode body) {
         if (!body.has("message") || body.path("status").asText().equals("PARTIAL")) {
             return answer.caveats(body);
         }

@@ -6,7 +6,7 @@ import static java.util.stream.Collectors.toList;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.Quantity;
@@ -49,9 +49,9 @@ public final class PinCommand extends ClientCommand {
     private boolean yes;
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
-        TempoApi.Answer answer = send(api, terminal, out);
+        TempoApiClient.Answer answer = send(api, terminal, out);
         notices.report(answer.announced());
         JsonNode pins = answer.json().path("pins");
         if (json) {
@@ -63,7 +63,7 @@ public final class PinCommand extends ClientCommand {
         }
     }
 
-    private TempoApi.Answer send(TempoApi api, Terminal terminal, PrintWriter out)
+    private TempoApiClient.Answer send(TempoApiClient api, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (trace == null ? remove || note != null : trace.isBlank()) {
             throw wrong("expected a trace id");
@@ -89,7 +89,7 @@ public final class PinCommand extends ClientCommand {
 
     /** If the trace has several pins, shows them and asks whether to remove all. */
     private boolean confirmsSeveral(
-            TempoApi api, ApiRequest request, Terminal terminal, PrintWriter out) {
+            TempoApiClient api, ApiRequest request, Terminal terminal, PrintWriter out) {
         try {
             JsonNode pins = api.get(request).json().path("pins");
             if (pins.size() <= 1) {

@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.Terminal;
@@ -65,12 +65,12 @@ final class SearchCommand extends ApiCommand {
             description = "print matching traces as they arrive, until interrupted")
     private boolean follow;
 
-    private TypedQuery.Meant meant;
+    private CommandLineQuery.Meant meant;
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
-        if (TypedQuery.isMetrics(query)) {
+        if (CommandLineQuery.isMetrics(query)) {
             throw wrong("this is a metrics query: run it with 'tempo query metrics'");
         }
         if (limit < 1) {
@@ -86,7 +86,7 @@ final class SearchCommand extends ApiCommand {
         }
         meant = meant(query, times.range());
         if (follow) {
-            new Follower(api, meant.query(), notices)
+            new SearchFollower(api, meant.query(), notices)
                     .run(
                             limit,
                             trace -> {
@@ -125,10 +125,10 @@ final class SearchCommand extends ApiCommand {
     }
 
     @Override
-    void conclude(JsonNode answer, boolean json, TempoApi api) {
+    void conclude(JsonNode answer, boolean json, TempoApiClient api) {
         boolean isEmpty = answer.path("traces").isEmpty() && !answer.has("nextPage");
         if (isEmpty && page.equals("first") && !json && !notices.isPartial()) {
-            TypedQuery.suggestions(meant.query(), meant.range(), api).forEach(notices::note);
+            CommandLineQuery.suggestions(meant.query(), meant.range(), api).forEach(notices::note);
         }
     }
 

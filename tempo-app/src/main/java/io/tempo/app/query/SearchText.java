@@ -40,7 +40,7 @@ final class SearchText {
                     matched(trace),
                     serviceName(trace),
                     requestName(trace));
-            CauseText.ofMatch(trace)
+            RootCauseText.ofMatch(trace)
                     .ifPresent(line -> table.addWrapped("  " + line, terminal.width()));
             if (spans) {
                 for (JsonNode set : trace.path("spanSets")) {
@@ -64,7 +64,7 @@ final class SearchText {
                                         duration(trace.path("durationMs").asLong()),
                                         serviceName(trace),
                                         requestName(trace))));
-        CauseText.ofMatch(trace).ifPresent(line -> out.println("  " + line));
+        RootCauseText.ofMatch(trace).ifPresent(line -> out.println("  " + line));
     }
 
     private static String serviceName(JsonNode trace) {

@@ -3,7 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.DisplayOptions;
 import io.tempo.app.terminal.ExitCodes;
@@ -47,8 +47,8 @@ public final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws CommandFailedException {
         Terminal terminal = display.terminal(WIDTH);
-        TempoApi.Answer answer;
-        try (TempoApi api = connection.open()) {
+        TempoApiClient.Answer answer;
+        try (TempoApiClient api = connection.open()) {
             answer = api.clusterStatus();
         }
         JsonNode status = answer.json();

@@ -43,7 +43,7 @@ final class TagsCommand extends ApiCommand {
         }
         return new ApiRequest("api", "v2", "search", "tags")
                 .with("scope", scope)
-                .with("q", TypedQuery.completed(query))
+                .with("q", CommandLineQuery.completed(query))
                 .with(times.range())
                 .with("limit", limit);
     }

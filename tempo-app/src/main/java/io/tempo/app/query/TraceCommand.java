@@ -1,8 +1,8 @@
 package io.tempo.app.query;
 
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.ServedTraces;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
+import io.tempo.app.client.TraceLookupResponse;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
@@ -44,20 +44,20 @@ final class TraceCommand extends ClientCommand {
     private String query;
 
     @Override
-    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+    void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (maxSpans < 1) {
             throw wrong("--max-spans takes a positive number: got " + maxSpans);
         }
         try {
-            NamedTraces.check(id);
+            TraceArgumentResolver.check(id);
         } catch (IllegalArgumentException e) {
             throw wrong(Cells.clean(e.getMessage()));
         }
-        id = NamedTraces.idOf(id, api, notices);
+        id = TraceArgumentResolver.idOf(id, api, notices);
         ApiRequest request =
                 new ApiRequest("api", "v2", "traces", id)
-                        .with("q", TypedQuery.completed(query))
+                        .with("q", CommandLineQuery.completed(query))
                         .with("keep_hierarchy", query == null ? null : "true");
         if (json) {
             print(api.get(request), terminal, out);
@@ -73,24 +73,24 @@ final class TraceCommand extends ClientCommand {
         record Resource() {}
     }
 
-    private void print(TempoApi.Answer answer, Terminal terminal, PrintWriter out) throws CommandFailedException {
+    private void print(TempoApiClient.Answer answer, Terminal terminal, PrintWriter out) throws CommandFailedException {
         Summary summary = answer.as(Summary.class);
         printJson(answer.text(), terminal, out);
         out.flush();
-        notices.report(TempoApi.withMessage(answer.announced(), Objects.requireNonNullElse(summary.message(), "")));
+        notices.report(TempoApiClient.withMessage(answer.announced(), Objects.requireNonNullElse(summary.message(), "")));
         if (summary.trace() == null || summary.trace().resourceSpans().isEmpty()) {
-            throw NamedTraces.notFound(id, notices);
+            throw TraceArgumentResolver.notFound(id, notices);
         }
     }
 
-    private void print(ServedTraces trace, Terminal terminal, PrintWriter out) throws CommandFailedException {
+    private void print(TraceLookupResponse trace, Terminal terminal, PrintWriter out) throws CommandFailedException {
         if (trace.columns().spanCount > 0) {
-            print(NamedTraces.table(id, trace, notices), terminal, out);
+            print(TraceArgumentResolver.table(id, trace, notices), terminal, out);
             out.flush();
         }
         notices.report(trace.caveats());
         if (trace.columns().spanCount == 0) {
-            throw NamedTraces.notFound(id, notices);
+            throw TraceArgumentResolver.notFound(id, notices);
         }
     }
 
@@ -101,7 +101,7 @@ final class TraceCommand extends ClientCommand {
                 .withRepeats(operations, folds)
                 .print(TraceId.fromHex(id), new TraceTree(TraceSpans.of(operations)), maxSpans);
         // A filter may have removed the cause.
-        List<String> cause = query == null ? CauseText.of(TraceColumns.detailsOf(table)) : List.of();
+        List<String> cause = query == null ? RootCauseText.of(TraceColumns.detailsOf(table)) : List.of();
         if (!cause.isEmpty()) {
             out.println();
             cause.forEach(out::println);

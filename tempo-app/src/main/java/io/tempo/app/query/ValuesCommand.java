@@ -49,7 +49,7 @@ final class ValuesCommand extends ApiCommand {
             throw wrong("TAG is empty");
         }
         return new ApiRequest("api", "v2", "search", "tag", tag, "values")
-                .with("q", TypedQuery.completed(query))
+                .with("q", CommandLineQuery.completed(query))
                 .with(times.range())
                 .with("limit", limit);
     }

@@ -7,13 +7,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.ConnectionOptions;
-import io.tempo.app.client.TempoApi;
-import io.tempo.app.query.TypedQuery;
+import io.tempo.app.client.TempoApiClient;
+import io.tempo.app.query.CommandLineQuery;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.ExitCodes;
-import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.TimeExpression;
 import io.tempo.app.terminal.TimeRange;
@@ -89,7 +89,7 @@ public final class RedactCommand implements Callable<Integer> {
             // As from an empty variable in a script.
             throw new ParameterException(spec.commandLine(), "expected trace ids or a query");
         }
-        try (TempoApi api = connection.open()) {
+        try (TempoApiClient api = connection.open()) {
             if (traces.isEmpty()) {
                 list(api, out);
                 return ExitCodes.SUCCESS;
@@ -103,7 +103,7 @@ public final class RedactCommand implements Callable<Integer> {
             if (!dryRun) {
                 show(redaction, out);
             }
-            Notices notices = new Notices(spec.commandLine().getErr());
+            CommandWarnings notices = new CommandWarnings(spec.commandLine().getErr());
             return wait || dryRun
                     ? conclude(await(api, redaction.path("id").asText(), notices), api, notices)
                     : ExitCodes.SUCCESS;
@@ -146,7 +146,7 @@ public final class RedactCommand implements Callable<Integer> {
                 "redacted traces cannot be restored: add --yes, or count them with --dry-run");
     }
 
-    private static void list(TempoApi api, PrintWriter out) throws CommandFailedException {
+    private static void list(TempoApiClient api, PrintWriter out) throws CommandFailedException {
         JsonNode all = api.get(new ApiRequest("api", "redactions")).json().path("redactions");
         if (all.isEmpty()) {
             out.println("no redactions");
@@ -189,7 +189,7 @@ public final class RedactCommand implements Callable<Integer> {
     }
 
     /** Shows the outcome, and returns the exit code. */
-    private int conclude(JsonNode redaction, TempoApi api, Notices notices)
+    private int conclude(JsonNode redaction, TempoApiClient api, CommandWarnings notices)
             throws CommandFailedException {
         show(redaction, spec.commandLine().getOut());
         if (redaction.path("state").asText().equals("failed")) {
@@ -205,7 +205,7 @@ public final class RedactCommand implements Callable<Integer> {
                         new TimeRange(
                                 start == null ? 1 : start.at(now).getEpochSecond(),
                                 (end == null ? now : end.at(now)).getEpochSecond() + 1);
-                TypedQuery.suggestions(traces.getFirst(), range, api).forEach(notices::note);
+                CommandLineQuery.suggestions(traces.getFirst(), range, api).forEach(notices::note);
             }
             if (!dryRun) {
                 throw notices.notFound("no trace was found, so nothing was removed");
@@ -219,11 +219,11 @@ public final class RedactCommand implements Callable<Integer> {
      *
      * @throws CommandFailedException if it waits for a block, whose repair may take any time
      */
-    private static JsonNode await(TempoApi api, String id, Notices notices)
+    private static JsonNode await(TempoApiClient api, String id, CommandWarnings notices)
             throws CommandFailedException {
         String shown = "";
         while (true) {
-            TempoApi.Answer answer = api.get(new ApiRequest("api", "redactions", id));
+            TempoApiClient.Answer answer = api.get(new ApiRequest("api", "redactions", id));
             JsonNode redaction = answer.json();
             String state = redaction.path("state").asText();
             if (!state.equals("rewriting")) {

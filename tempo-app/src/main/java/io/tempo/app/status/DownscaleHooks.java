@@ -10,10 +10,10 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.Requester;
-import io.tempo.core.server.UrlParameters;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.UrlParameterCheck;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
 public final class DownscaleHooks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DownscaleHooks.class);
-    private static final UrlParameters PARAMETERS =
-            UrlParameters.none(
+    private static final UrlParameterCheck PARAMETERS =
+            UrlParameterCheck.none(
                     "the hook acts on the live-store that gets the request; GET shows its state,"
                             + " POST sets it, and DELETE resets it");
 
@@ -61,7 +61,7 @@ public final class DownscaleHooks implements AutoCloseable {
         http.route()
                 .path(path)
                 .methods(HttpMethod.GET, HttpMethod.POST, HttpMethod.DELETE)
-                .build(Access.OPERATOR.apply(PARAMETERS.apply(service)));
+                .build(RoutePermission.OPERATOR.apply(PARAMETERS.apply(service)));
     }
 
     private synchronized HttpResponse serve(Hook hook, ServiceRequestContext ctx) {
@@ -71,7 +71,7 @@ public final class DownscaleHooks implements AutoCloseable {
         try {
             return hook.serve(ctx.method());
         } catch (IOException e) {
-            return PlainText.line(
+            return PlainTextResponses.line(
                     HttpStatus.INTERNAL_SERVER_ERROR,
                     FileFailure.of("live_store.shutdown_marker_dir", e).getMessage());
         }
@@ -97,14 +97,14 @@ public final class DownscaleHooks implements AutoCloseable {
 
     private HttpResponse instance(HttpMethod method) throws IOException {
         if (method == HttpMethod.GET) {
-            return PlainText.line(HttpStatus.OK, isPrepared() ? "set" : "unset");
+            return PlainTextResponses.line(HttpStatus.OK, isPrepared() ? "set" : "unset");
         }
         if (method == HttpMethod.DELETE) {
             Files.deleteIfExists(prepared);
         } else if (Files.exists(inactive)) {
             create(prepared);
         } else {
-            return PlainText.line(
+            return PlainTextResponses.line(
                     HttpStatus.CONFLICT, "first POST to /live-store/prepare-partition-downscale");
         }
         return HttpResponse.of(HttpStatus.NO_CONTENT);

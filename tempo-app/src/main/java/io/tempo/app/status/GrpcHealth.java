@@ -5,10 +5,10 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.core.server.Access;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestBody;
+import io.tempo.core.server.RoutePermission;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +29,7 @@ public final class GrpcHealth extends RawUnaryGrpcService {
 
     public static void register(ServerBuilder server, Readiness readiness) {
         server.service(
-                "/grpc.health.v1.Health/Check", Access.OPEN.apply(new GrpcHealth(readiness)));
+                "/grpc.health.v1.Health/Check", RoutePermission.OPEN.apply(new GrpcHealth(readiness)));
     }
 
     @Override

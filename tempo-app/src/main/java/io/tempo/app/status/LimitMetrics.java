@@ -3,7 +3,7 @@ package io.tempo.app.status;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.overrides.Overrides;
 
 import java.util.Map;
@@ -12,7 +12,7 @@ import java.util.function.ToDoubleFunction;
 /** The limits of the configuration and of the runtime file as gauges, with Tempo's names. */
 public final class LimitMetrics {
 
-    private static final Map<String, ToDoubleFunction<Limits>> LIMITS =
+    private static final Map<String, ToDoubleFunction<OverrideLimits>> LIMITS =
             Map.of(
                     "ingestion_rate_limit_bytes", l -> (double) l.ingestion().rateLimitBytes(),
                     "ingestion_burst_size_bytes", l -> (double) l.ingestion().burstSizeBytes(),
@@ -56,7 +56,8 @@ public final class LimitMetrics {
                 .register(metrics.getPrometheusRegistry());
     }
 
-    private static void show(GaugeWithCallback.Callback gauge, String tenant, Limits limits) {
+    private static void show(
+            GaugeWithCallback.Callback gauge, String tenant, OverrideLimits limits) {
         if (limits != null) { // unless a reload has just removed the entry
             LIMITS.forEach((name, limit) -> gauge.call(limit.applyAsDouble(limits), name, tenant));
         }

@@ -10,11 +10,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
 import io.tempo.metricsgen.MetricsGenerator;
-import io.tempo.metricsgen.scrape.ScrapePage;
+import io.tempo.metricsgen.scrape.ScrapeResponse;
 
 /**
  * {@code /generator/metrics}: the series of a tenant for a Prometheus server, and for people. With
@@ -39,10 +39,10 @@ public record SeriesPage(Overrides overrides, MetricsGenerator generator) implem
                     e.code() == Status.Code.PERMISSION_DENIED
                             ? HttpStatus.FORBIDDEN
                             : HttpStatus.BAD_REQUEST;
-            return PlainText.line(status, e.getMessage());
+            return PlainTextResponses.line(status, e.getMessage());
         }
         String traceIdLabel = overrides.forTenant(tenant).metricsGenerator().traceIdLabel();
-        return ScrapePage.answer(
+        return ScrapeResponse.answer(
                 headers,
                 traceIdLabel,
                 sink -> generator.show(tenant, sink, headers.contains(SCRAPES)));

@@ -16,10 +16,10 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.auth.Identity;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.RoutePermission;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -71,10 +71,10 @@ public final class WebUi {
                     "form-action 'none'",
                     "require-trusted-types-for 'script'");
 
-    private final Settings settings;
+    private final UiSettings settings;
     private final String policy;
 
-    private WebUi(Settings settings) {
+    private WebUi(UiSettings settings) {
         this.settings = settings;
         this.policy =
                 POLICY
@@ -87,7 +87,7 @@ public final class WebUi {
      *
      * @param apiPrefix the path prefix of the query API; may be ""
      */
-    public static void register(ServerBuilder server, String apiPrefix, Settings settings) {
+    public static void register(ServerBuilder server, String apiPrefix, UiSettings settings) {
         if (settings.ui().enabled()) {
             new WebUi(settings).register(server, apiPrefix);
         }
@@ -101,8 +101,8 @@ public final class WebUi {
         server.route()
                 .path(home + "settings")
                 .methods(HttpMethod.GET, HttpMethod.HEAD)
-                .build(Access.READ.apply((ctx, req) -> settings(ctx)));
-        Session.register(server, home + "session");
+                .build(RoutePermission.READ.apply((ctx, req) -> settings(ctx)));
+        UiSessionService.register(server, home + "session");
         // A proxy may replace the tenant that the page has asked for.
         server.decoratorUnder(
                 apiPrefix + "/api/",
@@ -124,7 +124,7 @@ public final class WebUi {
         server.route()
                 .path(path)
                 .methods(HttpMethod.GET, HttpMethod.HEAD)
-                .build(Access.OPEN.apply(service));
+                .build(RoutePermission.OPEN.apply(service));
     }
 
     private static HttpResponse redirect(String relative, ServiceRequestContext ctx) {
@@ -193,7 +193,7 @@ public final class WebUi {
     }
 
     private static HttpResponse missing() {
-        return PlainText.of(
+        return PlainTextResponses.of(
                 HttpStatus.NOT_FOUND,
                 "the web UI has no such file, or this program was built without module tempo-ui\n");
     }

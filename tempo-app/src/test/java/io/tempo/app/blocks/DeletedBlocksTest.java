@@ -3,7 +3,7 @@ package io.tempo.app.blocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.app.GoldenBlock;
-import io.tempo.app.terminal.Notices;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
@@ -46,10 +46,11 @@ class DeletedBlocksTest {
         new CommandLine(command).parseArgs();
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
-        command.notices = new Notices(out);
+        command.notices = new CommandWarnings(out);
         try (BlockStore server = open(files);
-                Storage storage =
-                        new Storage(open(objects), ConfigLoader.defaults().storage().trace())) {
+                CommandStorage storage =
+                        new CommandStorage(
+                                open(objects), ConfigLoader.defaults().storage().trace())) {
             if (deletedAt.equals(BlockStore.COMPACTED_META)) {
                 Path block = folder.resolve("blocks/single-tenant").resolve(deleted);
                 Files.move(block.resolve(BlockStore.META), block.resolve(deletedAt));

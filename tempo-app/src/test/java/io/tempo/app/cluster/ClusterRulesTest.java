@@ -12,8 +12,8 @@ import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Readiness;
-import io.tempo.core.tasks.Outcomes;
-import io.tempo.distributor.ServiceTotals;
+import io.tempo.core.tasks.OutcomeCounter;
+import io.tempo.distributor.ReceivedSpanTotals;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,13 +42,13 @@ class ClusterRulesTest {
     private static final String BUCKET_FAILURES = "tempodb_backend_request_failures";
 
     private final Map<String, Node> nodes = new LinkedHashMap<>();
-    private final List<Instance> unreported = new ArrayList<>();
-    private ReceivedReports received = new ReceivedReports(Target.QUERY_FRONTEND);
+    private final List<InstanceStatus> unreported = new ArrayList<>();
+    private ReceivedStatusReports received = new ReceivedStatusReports(Target.QUERY_FRONTEND);
     private long now;
     private final InstantSource clock =
             () -> Instant.parse("2026-01-01T04:30:10Z").plusSeconds(now);
     private final ProblemHistory history = new ProblemHistory(clock);
-    private final RefusalHistory refusals = new RefusalHistory(clock);
+    private final RefusedSpanHistory refusals = new RefusedSpanHistory(clock);
 
     private final class Node {
         final MeterRegistry metrics = new SimpleMeterRegistry();
@@ -56,12 +56,12 @@ class ClusterRulesTest {
         final Readiness readiness = new Readiness();
         final long began = now;
         final String name;
-        final SelfCheck check;
+        final StatusReportBuilder check;
         final Target target;
         Optional<SharedSettings> settings = Optional.empty();
         String topicId;
         String unready;
-        ServiceTotals services = ServiceTotals.NONE;
+        ReceivedSpanTotals services = ReceivedSpanTotals.NONE;
         long cpuNanos;
 
         Node(Target target, String name) {
@@ -71,10 +71,10 @@ class ClusterRulesTest {
                     .service("part", () -> Optional.ofNullable(unready))
                     .set(Readiness.State.RUNNING);
             check =
-                    new SelfCheck(
+                    new StatusReportBuilder(
                             target,
                             metrics,
-                            new SelfCheck.Sources(
+                            new StatusReportBuilder.Sources(
                                     readiness,
                                     () -> services,
                                     () -> cpuNanos,
@@ -115,16 +115,16 @@ class ClusterRulesTest {
                                                             now - began))
                                             .orElse(List.of()))
                             .build();
-            assertThat(report.getSerializedSize()).isLessThan(ReportService.MAX_REPORT_BYTES);
+            assertThat(report.getSerializedSize()).isLessThan(StatusReportService.MAX_REPORT_BYTES);
             received.add(report, now);
             refusals.add(report);
         }
     }
 
     static List<Target> required() {
-        return Component.MICROSERVICES.stream()
-                .filter(Component::isRequired)
-                .map(Component::target)
+        return ComponentDescription.MICROSERVICES.stream()
+                .filter(ComponentDescription::isRequired)
+                .map(ComponentDescription::target)
                 .toList();
     }
 
@@ -210,7 +210,7 @@ class ClusterRulesTest {
         pass(5);
         assertThat(problems("cause"))
                 .containsExactly("Lost " + target.text() + ": silent for 25 s.");
-        assertThat(problems("effect")).containsExactly(Component.of(target).loss());
+        assertThat(problems("effect")).containsExactly(ComponentDescription.of(target).loss());
         pass(35);
         assertThat(problems("kind")).containsExactly("missing");
         start(target, "next").report();
@@ -289,7 +289,7 @@ class ClusterRulesTest {
         staysHealthy(300);
         stop(target.text());
         assertThat(problems("kind")).containsExactly("unready");
-        assertThat(problems("effect")).containsExactly(Component.of(target).loss());
+        assertThat(problems("effect")).containsExactly(ComponentDescription.of(target).loss());
     }
 
     @Test
@@ -341,7 +341,7 @@ class ClusterRulesTest {
         "incident-search, healthy"
     })
     void anyWorkButAlertsIsAProblemAtItsSecondFailure(String name, String expected) {
-        Outcomes task = Outcomes.addTask(name, nodes.get("query-frontend").metrics);
+        OutcomeCounter task = OutcomeCounter.addTask(name, nodes.get("query-frontend").metrics);
         task.failed("the first");
         staysHealthy(60);
         task.failed("the second");
@@ -354,7 +354,7 @@ class ClusterRulesTest {
 
     @Test
     void failuresThatTheNextAttemptHealsAreNoProblem() {
-        Outcomes task = Outcomes.addTask("poller", nodes.get("querier").metrics);
+        OutcomeCounter task = OutcomeCounter.addTask("poller", nodes.get("querier").metrics);
         for (int i = 0; i < 3; i++) {
             task.failed("a timeout");
             staysHealthy(300);
@@ -365,7 +365,7 @@ class ClusterRulesTest {
     @Test
     void workThatFailedInABucketOutageIsNoProblemAfterIt() {
         Node scheduler = nodes.get("backend-scheduler");
-        Outcomes task = Outcomes.addTask("block-maintenance", scheduler.metrics);
+        OutcomeCounter task = OutcomeCounter.addTask("block-maintenance", scheduler.metrics);
         pass(
                 180,
                 () -> {
@@ -380,7 +380,7 @@ class ClusterRulesTest {
     @Test
     void workThatTheBucketDeniesIsAProblemWithItsResponse() {
         Node scheduler = nodes.get("backend-scheduler");
-        Outcomes task = Outcomes.addTask("compaction", scheduler.metrics);
+        OutcomeCounter task = OutcomeCounter.addTask("compaction", scheduler.metrics);
         for (int i = 0; i < 2; i++) {
             task.failed("DELETE got 403");
             pass(5, () -> scheduler.bucketResponds(403));
@@ -401,12 +401,12 @@ class ClusterRulesTest {
         "tenant shop.SyntaxErrors has none, tenant shop.SyntaxErrors has none"
     })
     void aProblemHasWordsInsteadOfExceptionNames(String reason, String expected) {
-        Outcomes task = Outcomes.addTask("poller", nodes.get("querier").metrics);
+        OutcomeCounter task = OutcomeCounter.addTask("poller", nodes.get("querier").metrics);
         pass(60, () -> task.failed("polling failed: " + reason));
         assertThat(problems("cause").getFirst()).endsWith(": polling failed: " + expected + ".");
     }
 
-    private static void count(Outcomes work, int failed, int succeeded) {
+    private static void count(OutcomeCounter work, int failed, int succeeded) {
         for (int i = 0; i < failed + succeeded; i++) {
             work.ended(i < failed ? Optional.of("a reason") : Optional.empty());
         }
@@ -419,10 +419,10 @@ class ClusterRulesTest {
                 name.equals("queries")
                         ? (int) (100 * StatusSourcesTest.threshold("TempoQueriesFailing"))
                         : 50;
-        Outcomes work =
+        OutcomeCounter work =
                 name.equals("queries")
-                        ? Outcomes.ofQueries(nodes.get("query-frontend").metrics)
-                        : Outcomes.ofPushes(nodes.get("distributor").metrics);
+                        ? OutcomeCounter.ofQueries(nodes.get("query-frontend").metrics)
+                        : OutcomeCounter.ofPushes(nodes.get("distributor").metrics);
         pass(300, () -> count(work, percent, 100 - percent));
         assertThat(verdict()).isEqualTo("healthy");
         pass(60, () -> count(work, percent + 1, 99 - percent));
@@ -446,7 +446,7 @@ class ClusterRulesTest {
 
     @Test
     void partialResultsDuringARestartAreNoProblem() {
-        Outcomes queries = Outcomes.ofQueries(nodes.get("query-frontend").metrics);
+        OutcomeCounter queries = OutcomeCounter.ofQueries(nodes.get("query-frontend").metrics);
         for (int i = 0; i < 8; i++) {
             count(queries, 10, 0);
             staysHealthy(5);
@@ -458,7 +458,7 @@ class ClusterRulesTest {
 
     @Test
     void rareQueriesThatAllFailAreAProblem() {
-        Outcomes queries = Outcomes.ofQueries(nodes.get("query-frontend").metrics);
+        OutcomeCounter queries = OutcomeCounter.ofQueries(nodes.get("query-frontend").metrics);
         count(queries, 1, 0);
         staysHealthy(120);
         count(queries, 1, 0);
@@ -469,7 +469,7 @@ class ClusterRulesTest {
     @Test
     void failedQueriesAreBlamedOnAMissingLiveStore() {
         stop("live-store");
-        pass(120, () -> count(Outcomes.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
+        pass(120, () -> count(OutcomeCounter.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
         assertThat(problems("kind")).containsExactly("missing");
         start(Target.LIVE_STORE, "live-store").report();
         staysHealthy(120);
@@ -478,7 +478,7 @@ class ClusterRulesTest {
     @Test
     void aPendingDeletionDoesNotHideFailingQueries() {
         nodes.get("query-frontend").set("tempodb_retention_held_blocks", 1);
-        pass(120, () -> count(Outcomes.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
+        pass(120, () -> count(OutcomeCounter.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
         assertThat(problems("kind")).containsExactly("pending_deletion", "failing_queries");
     }
 
@@ -524,9 +524,9 @@ class ClusterRulesTest {
 
     @Test
     void aNewFrontendHasNoProblemsAndKnowsOnlyWhatReportsOrResponds() {
-        received = new ReceivedReports(Target.QUERY_FRONTEND);
+        received = new ReceivedStatusReports(Target.QUERY_FRONTEND);
         List.of("distributor", "live-store").forEach(nodes::remove);
-        unreported.add(Instance.present(Target.LIVE_STORE, "old", "", OptionalLong.of(7)));
+        unreported.add(InstanceStatus.present(Target.LIVE_STORE, "old", "", OptionalLong.of(7)));
         pass(1200, () -> assertThat(verdict()).isEqualTo("unknown"));
         assertThat(page().path("unknown").asText())
                 .contains("from: distributor.", "down", "frontend_address");
@@ -536,13 +536,14 @@ class ClusterRulesTest {
     @Test
     void aQuerierThatComesBackWithoutReportsIsNotLost() {
         nodes.remove("querier");
-        unreported.add(Instance.present(Target.QUERIER, "querier", "", OptionalLong.empty()));
+        unreported.add(InstanceStatus.present(Target.QUERIER, "querier", "", OptionalLong.empty()));
         staysHealthy(120);
     }
 
     @Test
     void anInstanceThatReportsWhileItIsProbedIsListedOnce() {
-        unreported.add(Instance.present(Target.LIVE_STORE, "live-store", "", OptionalLong.empty()));
+        unreported.add(
+                InstanceStatus.present(Target.LIVE_STORE, "live-store", "", OptionalLong.empty()));
         assertThat(page().path("instances").findValuesAsText("state")).containsOnly("ready");
     }
 
@@ -789,13 +790,13 @@ class ClusterRulesTest {
     void theTopServicesOfTheLastMinuteAreSummedOverDistributors() {
         Node second = start(Target.DISTRIBUTOR, "second");
         pass(60);
-        Map<ServiceTotals.Service, ServiceTotals.Counts> counts = new HashMap<>();
+        Map<ReceivedSpanTotals.Service, ReceivedSpanTotals.Counts> counts = new HashMap<>();
         for (long i = 1; i <= 30; i++) {
             counts.put(
-                    new ServiceTotals.Service("t", "s" + i),
-                    new ServiceTotals.Counts(120, 600 * i, 30));
+                    new ReceivedSpanTotals.Service("t", "s" + i),
+                    new ReceivedSpanTotals.Counts(120, 600 * i, 30));
         }
-        second.services = new ServiceTotals(3600, 900, Map.of(), counts);
+        second.services = new ReceivedSpanTotals(3600, 900, Map.of(), counts);
         nodes.get("distributor").services = second.services;
         pass(60);
         assertThat(page().path("services")).hasSize(20);
@@ -808,24 +809,24 @@ class ClusterRulesTest {
     /** Lets each tenant send 100 spans from one service, of which some are refused. */
     private void send(Map<String, Integer> refusedByTenant, String reason) {
         Node node = nodes.get("distributor");
-        Map<String, ServiceTotals.Tenant> tenants = new HashMap<>(node.services.tenants());
-        Map<ServiceTotals.Service, ServiceTotals.Counts> services =
+        Map<String, ReceivedSpanTotals.Tenant> tenants = new HashMap<>(node.services.tenants());
+        Map<ReceivedSpanTotals.Service, ReceivedSpanTotals.Counts> services =
                 new HashMap<>(node.services.services());
         refusedByTenant.forEach((tenant, refused) -> {
-            ServiceTotals.Counts counts =
+            ReceivedSpanTotals.Counts counts =
                     services.merge(
-                            new ServiceTotals.Service(tenant, tenant + "-shop"),
-                            new ServiceTotals.Counts(100, 50_000, refused),
+                            new ReceivedSpanTotals.Service(tenant, tenant + "-shop"),
+                            new ReceivedSpanTotals.Counts(100, 50_000, refused),
                             (a, b) ->
-                                    new ServiceTotals.Counts(
+                                    new ReceivedSpanTotals.Counts(
                                             a.spans() + b.spans(),
                                             a.bytes() + b.bytes(),
                                             a.refusedSpans() + b.refusedSpans()));
-            tenants.put(tenant, new ServiceTotals.Tenant(counts, reason));
+            tenants.put(tenant, new ReceivedSpanTotals.Tenant(counts, reason));
             node.add("tempo_receiver_refused_spans", refused);
             node.add("tempo_receiver_accepted_spans", 100 - refused);
         });
-        node.services = new ServiceTotals(node.services.spans() + 100, 0, tenants, services);
+        node.services = new ReceivedSpanTotals(node.services.spans() + 100, 0, tenants, services);
     }
 
     private JsonNode refusalsOf(String tenant) {
@@ -887,12 +888,12 @@ class ClusterRulesTest {
 
     @Test
     void reportsBeyondTheLimitMakeTheVerdictUnknown() {
-        for (int i = 0; i < ReceivedReports.MAX_INSTANCES; i++) {
+        for (int i = 0; i < ReceivedStatusReports.MAX_INSTANCES; i++) {
             received.add(
                     InstanceReport.newBuilder().setTarget("querier").setInstance("q" + i).build(),
                     now);
         }
-        assertThat(page().path("instances")).hasSize(ReceivedReports.MAX_INSTANCES);
+        assertThat(page().path("instances")).hasSize(ReceivedStatusReports.MAX_INSTANCES);
         assertThat(verdict()).isEqualTo("unknown");
         assertThat(received.add(InstanceReport.newBuilder().setTarget("all").build(), now))
                 .isFalse();

@@ -39,10 +39,10 @@ final class DataFolderTest {
         write(head + "0000000001", 0);
         write("blocks/single-tenant/a/meta.json", 200);
         write("blocks/single-tenant/a/flushed", 20);
-        assertThat(TempoTwoLog.warning(loaded)).isEmpty();
+        assertThat(TempoTwoWalCheck.warning(loaded)).isEmpty();
         write(head + "0000000001", 9000);
         write("blocks/single-tenant/b/meta.json", 200);
-        assertThat(TempoTwoLog.warning(loaded).orElseThrow()).contains("(2 of its blocks)");
+        assertThat(TempoTwoWalCheck.warning(loaded).orElseThrow()).contains("(2 of its blocks)");
     }
 
     @Test

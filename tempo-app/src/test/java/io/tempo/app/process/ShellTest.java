@@ -9,7 +9,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.config.loader.ConfigLoader;
-import io.tempo.core.server.Access;
+import io.tempo.core.server.RoutePermission;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +44,10 @@ class ShellTest {
     void probesAreAnsweredDuringRecoveryAndQueriesRefused() throws IOException {
         try (Shell shell = shell()) {
             List<AggregatedHttpResponse> answers = new ArrayList<>();
-            shell.http().service("/data", Access.READ.apply((_, _) -> HttpResponse.of("spans")));
+            shell.http()
+                    .service(
+                            "/data",
+                            RoutePermission.READ.apply((_, _) -> HttpResponse.of("spans")));
             shell.onStart(
                     "recovering",
                     () -> answers.addAll(List.of(get(shell, "/ready"), get(shell, "/data"))));

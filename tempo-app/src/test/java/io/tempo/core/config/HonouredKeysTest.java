@@ -98,7 +98,7 @@ class HonouredKeysTest {
     private void collectRead(Class<?> type, SchemaNode.Block block, String prefix) {
         for (RecordComponent component : type.getRecordComponents()) {
             if (!isCalled(type, component.getName())) {
-                if (!READ_BY_THE_LOADER.contains(prefix + Binder.key(component))) {
+                if (!READ_BY_THE_LOADER.contains(prefix + ConfigBinder.key(component))) {
                     unusedComponents.add(type.getName() + "#" + component.getName());
                 }
             } else if (component.getDeclaringRecord() == ReceiversConfig.class && component.getName().equals("named")) {
@@ -106,7 +106,7 @@ class HonouredKeysTest {
             } else if (component.isAnnotationPresent(Inline.class)) {
                 collectRead(component.getType(), block, prefix);
             } else {
-                String key = Binder.key(component);
+                String key = ConfigBinder.key(component);
                 if (block.children().get(key) instanceof SchemaNode.Block inner) {
                     collectRead(recordOf(component.getGenericType()), inner, prefix + key + ".");
                 } else {

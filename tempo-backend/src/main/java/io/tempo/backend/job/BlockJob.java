@@ -45,9 +45,9 @@ public record BlockJob(
      *
      * @param others blocks whose fragments of the inputs' traces count in the choice
      */
-    public record Drop(TraceChoice traces, List<BlockMeta> others) implements Operation {
+    public record Drop(JobTraceFilter traces, List<BlockMeta> others) implements Operation {
         /** For traces that are chosen by their ids. */
-        public Drop(TraceChoice traces) {
+        public Drop(JobTraceFilter traces) {
             this(traces, List.of());
         }
     }
@@ -66,7 +66,7 @@ public record BlockJob(
      *
      * @param others blocks that may have other fragments of the inputs' traces
      */
-    public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {}
+    public record Search(JobTraceFilter traces, List<BlockMeta> others) implements Operation {}
 
     /**
      * The blocks besides the inputs, since only the worker sees how far the fragments of a trace

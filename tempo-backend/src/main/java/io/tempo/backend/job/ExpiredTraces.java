@@ -13,7 +13,7 @@ import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  *
  * @param others whether traces that match no rule are expired
  */
-public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceChoice {
+public record ExpiredTraces(List<Rule> rules, boolean others) implements JobTraceFilter {
 
     /**
      * A rule for the traces that a query finds.
@@ -45,8 +45,8 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
                     .maximumSize(10_000)
                     .build(
                             CacheLoader.from(query ->
-                                    ChangedQueries.revisions(
-                                            (Pipeline) TraceSelector.parse(query).body())));
+                                    QuerySemanticsRevision.revisions(
+                                            (Pipeline) RedactionSelector.parse(query).body())));
 
     /** Takes rules that the configuration has validated. */
     public ExpiredTraces {
@@ -55,7 +55,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
 
     /**
      * Whether the validated query of a rule may find other traces than at a {@linkplain
-     * ChangedQueries revision}.
+     * QuerySemanticsRevision revision}.
      */
     public static boolean hasChangedSince(int revision, String query) {
         return REVISIONS.getUnchecked(query).stream().anyMatch(change -> change > revision);
@@ -94,7 +94,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     public DropFilter filter(Lists lists) {
         List<MatchingTraces> queries = new ArrayList<>();
         for (Rule rule : rules) {
-            queries.add(MatchingTraces.forRetention(TraceSelector.parse(rule.query)));
+            queries.add(MatchingTraces.forRetention(RedactionSelector.parse(rule.query)));
         }
         return table -> expired(table, queries);
     }
@@ -122,7 +122,8 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     public boolean readsAllAttributes() {
         return rules.stream()
                 .anyMatch(rule ->
-                        MatchingTraces.of(TraceSelector.parse(rule.query)).readsAllAttributes());
+                        MatchingTraces.of(RedactionSelector.parse(rule.query))
+                                .readsAllAttributes());
     }
 
     /** The fragments of one trace. */
@@ -133,7 +134,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     /** Whether a trace is expired; empty if that depends on a rule that needs it in one piece. */
     public Optional<Boolean> judgeByParts(Parts parts) throws IOException {
         for (Rule rule : rules) {
-            Query query = TraceSelector.parse(rule.query);
+            Query query = RedactionSelector.parse(rule.query);
             if (SpanRelations.needsWholeTraces(query)) {
                 return Optional.empty();
             }

@@ -14,7 +14,7 @@ import java.util.UUID;
  *
  * @param lists the {@linkplain BlockJob#output outputs} of those searches
  */
-public record FoundTraces(List<UUID> lists) implements TraceChoice {
+public record FoundTraces(List<UUID> lists) implements JobTraceFilter {
 
     /** Copies the list. */
     public FoundTraces {
@@ -27,6 +27,6 @@ public record FoundTraces(List<UUID> lists) implements TraceChoice {
         for (UUID list : lists) {
             ids.addAll(reader.read(list));
         }
-        return table -> TraceSelector.withIds(table, ids, 0, Long.MAX_VALUE);
+        return table -> RedactionSelector.withIds(table, ids, 0, Long.MAX_VALUE);
     }
 }

@@ -131,7 +131,7 @@ public interface RecentSpans {
     }
 
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */
-    default Optional<Instances> instances() {
+    default Optional<ReplicaSnapshot> instances() {
         return Optional.empty();
     }
 

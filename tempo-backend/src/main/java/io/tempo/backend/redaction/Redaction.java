@@ -2,7 +2,7 @@ package io.tempo.backend.redaction;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.search.Caveats;
 
@@ -16,8 +16,8 @@ import java.util.function.Consumer;
  * A redaction request and its progress. Immutable.
  *
  * @param what describes the request without revealing the traces
- * @param traces the ids or the query; null unless they were loaded from {@link RedactionSelectors}
- *     or an earlier version kept them in the shared state
+ * @param traces the ids or the query; null unless they were loaded from {@link
+ *     RedactionSelectorStore} or an earlier version kept them in the shared state
  * @param dryRun whether the traces are only counted
  * @param rewritten since when no block has the traces; null before, and again if more are found
  * @param hidden since when no process finds the traces; null likewise
@@ -37,7 +37,7 @@ public record Redaction(
         UUID id,
         TenantId tenant,
         String what,
-        TraceSelector traces,
+        RedactionSelector traces,
         boolean dryRun,
         Instant requested,
         Instant rewritten,
@@ -79,7 +79,8 @@ public record Redaction(
     }
 
     /** A new redaction, without its selector. */
-    public static Redaction of(TenantId tenant, TraceSelector traces, boolean dryRun, Instant now) {
+    public static Redaction of(
+            TenantId tenant, RedactionSelector traces, boolean dryRun, Instant now) {
         int ids = traces.traceIds().size();
         String what =
                 ids == 0 ? "traces that a query finds" : ids == 1 ? "1 trace" : ids + " traces";
@@ -106,7 +107,7 @@ public record Redaction(
     }
 
     /** With a selector, or without one for null. */
-    public Redaction withTraces(TraceSelector selector) {
+    public Redaction withTraces(RedactionSelector selector) {
         return change(next -> next.traces = selector);
     }
 
@@ -136,7 +137,7 @@ public record Redaction(
     }
 
     /** This redaction's selector, without the traces that began after {@link #searchedUntil}. */
-    public TraceSelector withoutLaterTraces(TraceSelector selector) {
+    public RedactionSelector withoutLaterTraces(RedactionSelector selector) {
         return searchedUntil == null ? selector : selector.until(searchedUntil);
     }
 
@@ -205,7 +206,7 @@ public record Redaction(
 
     /** The components that change. */
     private static final class Draft {
-        TraceSelector traces;
+        RedactionSelector traces;
         Instant rewritten;
         Instant hidden;
         Instant done;

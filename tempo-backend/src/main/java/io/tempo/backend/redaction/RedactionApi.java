@@ -12,11 +12,11 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
-import io.tempo.core.server.UrlParameters;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.UrlParameterCheck;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,17 +33,18 @@ public final class RedactionApi {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionApi.class);
     private static final String PATH = "/api/redactions";
-    private static final UrlParameters SUBMISSION =
-            UrlParameters.none(
+    private static final UrlParameterCheck SUBMISSION =
+            UrlParameterCheck.none(
                     "traceIds, query, start, end, dryRun and keepLaterSpans belong in the JSON"
                             + " body");
-    private static final UrlParameters PROGRESS =
-            UrlParameters.none("the id of a redaction belongs in the path, as in " + PATH + "/ID");
+    private static final UrlParameterCheck PROGRESS =
+            UrlParameterCheck.none(
+                    "the id of a redaction belongs in the path, as in " + PATH + "/ID");
 
-    private final Redactions redactions;
+    private final RedactionManager redactions;
 
     /** An API that serves nothing yet. */
-    public RedactionApi(Redactions redactions) {
+    public RedactionApi(RedactionManager redactions) {
         this.redactions = redactions;
     }
 
@@ -61,7 +62,7 @@ public final class RedactionApi {
         http.route()
                 .post(prefix + PATH)
                 .decorator(SUBMISSION)
-                .decorator(Access.PERMANENT_DELETION)
+                .decorator(RoutePermission.PERMANENT_DELETION)
                 .build((ctx, request) ->
                         service((tenant, whole) ->
                                         submit(
@@ -72,12 +73,12 @@ public final class RedactionApi {
         http.route()
                 .get(prefix + PATH)
                 .decorator(PROGRESS)
-                .decorator(Access.ADMIN)
+                .decorator(RoutePermission.ADMIN)
                 .build(service((tenant, request) -> list(tenant)));
         http.route()
                 .get(prefix + PATH + "/{id}")
                 .decorator(PROGRESS)
-                .decorator(Access.ADMIN)
+                .decorator(RoutePermission.ADMIN)
                 .build((ctx, request) ->
                         service((tenant, r) -> one(tenant, ctx)).serve(ctx, request));
     }
@@ -97,14 +98,15 @@ public final class RedactionApi {
         try {
             return endpoint.serve(Requester.of(ctx).tenant(), request);
         } catch (RequestException e) {
-            return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+            return PlainTextResponses.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
-            return PlainText.line(HttpStatus.BAD_REQUEST, e.getMessage());
+            return PlainTextResponses.line(HttpStatus.BAD_REQUEST, e.getMessage());
         } catch (TooManyRedactionsException e) {
-            return PlainText.line(HttpStatus.TOO_MANY_REQUESTS, e.getMessage());
+            return PlainTextResponses.line(HttpStatus.TOO_MANY_REQUESTS, e.getMessage());
         } catch (IOException e) {
             LOG.warn("{} failed: {}", ctx.path(), e.getMessage());
-            return PlainText.line(HttpStatus.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
+            return PlainTextResponses.line(
+                    HttpStatus.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
         }
     }
 
@@ -128,7 +130,8 @@ public final class RedactionApi {
                 found -> found.caveats().toHeaders().forEach(ctx::setAdditionalResponseHeader));
         return redaction.isPresent()
                 ? json(HttpStatus.OK, RedactionJson.view(redaction.get()))
-                : PlainText.line(HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
+                : PlainTextResponses.line(
+                        HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
     }
 
     private static HttpResponse json(HttpStatus status, ObjectNode body) {

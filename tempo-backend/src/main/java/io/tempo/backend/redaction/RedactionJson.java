@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 
@@ -59,7 +59,7 @@ final class RedactionJson {
         return node.put("found", redaction.found());
     }
 
-    static ObjectNode write(TraceSelector traces) {
+    static ObjectNode write(RedactionSelector traces) {
         ObjectNode node = JsonNodeFactory.instance.objectNode();
         if (traces.query() != null) {
             node.put("query", traces.query());
@@ -119,10 +119,10 @@ final class RedactionJson {
     }
 
     /** Reads a selector; throws as {@link #read}. */
-    static TraceSelector readSelector(JsonNode node) {
+    static RedactionSelector readSelector(JsonNode node) {
         List<TraceId> ids = new ArrayList<>();
         node.path("traceIds").forEach(id -> ids.add(TraceId.fromHex(id.asText())));
-        return new TraceSelector(
+        return new RedactionSelector(
                 ids,
                 node.path("query").textValue(),
                 time(node, "start"),

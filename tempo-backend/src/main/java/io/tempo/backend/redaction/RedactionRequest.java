@@ -2,7 +2,7 @@ package io.tempo.backend.redaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.json.JsonBody;
 import io.tempo.core.model.TraceId;
 
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 
 /** The body of a request for a redaction. */
-record RedactionRequest(TraceSelector traces, boolean dryRun) {
+record RedactionRequest(RedactionSelector traces, boolean dryRun) {
 
     private static final Set<String> KEYS =
             Set.of("traceIds", "query", "start", "end", "dryRun", "keepLaterSpans");
@@ -39,8 +39,8 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
             }
         }
         String query = json.hasNonNull("query") ? text(json, "query") : null;
-        TraceSelector traces =
-                new TraceSelector(
+        RedactionSelector traces =
+                new RedactionSelector(
                         traceIds(json),
                         query,
                         time(json, "start"),

@@ -10,12 +10,12 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.server.Access;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.tempopb.BackendSchedulerGrpc;
 import io.tempo.core.tempopb.SubmitRedactionRequest;
@@ -30,11 +30,11 @@ import java.time.Instant;
  */
 public final class RedactionService {
 
-    private final Redactions redactions;
+    private final RedactionManager redactions;
     private final BlockList blocks;
 
     /** A service that is not registered yet. */
-    public RedactionService(Redactions redactions, BlockList blocks) {
+    public RedactionService(RedactionManager redactions, BlockList blocks) {
         this.redactions = redactions;
         this.blocks = blocks;
     }
@@ -53,7 +53,7 @@ public final class RedactionService {
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
                         .build(),
-                Access.PERMANENT_DELETION);
+                RoutePermission.PERMANENT_DELETION);
     }
 
     private void call(
@@ -88,8 +88,8 @@ public final class RedactionService {
                                     "mode: expected 0 (apply) or 1 (dry run), found "
                                             + request.getModeValue());
                 };
-        TraceSelector traces =
-                new TraceSelector(
+        RedactionSelector traces =
+                new RedactionSelector(
                         request.getTraceIdsList().stream().map(RedactionService::traceId).toList(),
                         request.hasQuery() ? request.getQuery().getQuery() : null,
                         time("start_time_unix_nano", request.getStartTimeUnixNano()),

@@ -8,8 +8,8 @@ import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.TraceChoice;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.JobTraceFilter;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.index.IndexEntry;
@@ -25,7 +25,7 @@ import io.tempo.core.tempopb.NextJobResponse;
 import io.tempo.core.tempopb.PartialSearch;
 import io.tempo.core.tempopb.SelectedTraces;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -61,11 +61,11 @@ final class BlockJobCodec {
         switch (job.operation()) {
             case BlockJob.Merge _, BlockJob.IndexBlocks _ -> {}
             case BlockJob.IndexDay(LocalDate day) -> rewrite.setDay(day.toString());
-            case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
+            case BlockJob.Drop(JobTraceFilter traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite));
             case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
                     withOthers(originals, rewrite).setDropDuplicates(true);
-            case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
+            case BlockJob.Search(JobTraceFilter traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite).setCountOnly(true).setSearch(true));
         }
         return NextJobResponse.newBuilder()
@@ -77,9 +77,9 @@ final class BlockJobCodec {
                 .build();
     }
 
-    private static void encode(TraceChoice traces, BlockRewrite.Builder rewrite) {
+    private static void encode(JobTraceFilter traces, BlockRewrite.Builder rewrite) {
         switch (traces) {
-            case TraceSelector selected -> rewrite.setSelected(encode(selected));
+            case RedactionSelector selected -> rewrite.setSelected(encode(selected));
             case ExpiredTraces expired -> rewrite.setExpired(encode(expired));
             case FoundTraces found ->
                     rewrite.getFoundBuilder()
@@ -87,7 +87,7 @@ final class BlockJobCodec {
         }
     }
 
-    private static SelectedTraces encode(TraceSelector traces) {
+    private static SelectedTraces encode(RedactionSelector traces) {
         SelectedTraces.Builder message = SelectedTraces.newBuilder();
         for (TraceId id : traces.traceIds()) {
             message.addTraceIds(ByteString.copyFrom(id.toBytes()));
@@ -108,7 +108,7 @@ final class BlockJobCodec {
         var message =
                 io.tempo.core.tempopb.ExpiredTraces.newBuilder()
                         .setOthers(traces.others())
-                        .setQueryRevision(ChangedQueries.REVISION);
+                        .setQueryRevision(QuerySemanticsRevision.REVISION);
         for (ExpiredTraces.Rule rule : traces.rules()) {
             message.addRulesBuilder().setQuery(rule.query()).setExpired(rule.expired());
         }
@@ -128,7 +128,7 @@ final class BlockJobCodec {
 
     private static BlockJob.Operation operation(BlockRewrite rewrite, String place)
             throws IOException {
-        TraceChoice traces =
+        JobTraceFilter traces =
                 switch (rewrite.getDropCase()) {
                     case DROP_NOT_SET -> null;
                     case SELECTED -> decode(rewrite.getSelected());
@@ -162,12 +162,12 @@ final class BlockJobCodec {
         return metas;
     }
 
-    private static TraceSelector decode(SelectedTraces message) {
+    private static RedactionSelector decode(SelectedTraces message) {
         List<TraceId> ids = new ArrayList<>();
         for (ByteString id : message.getTraceIdsList()) {
             ids.add(TraceId.fromBytes(id.toByteArray(), 0));
         }
-        return new TraceSelector(
+        return new RedactionSelector(
                 ids,
                 message.getQuery().isEmpty() ? null : message.getQuery(),
                 message.hasFrom() ? instant(message.getFrom()) : null,
@@ -177,7 +177,7 @@ final class BlockJobCodec {
     private static ExpiredTraces decode(io.tempo.core.tempopb.ExpiredTraces message)
             throws IOException {
         // An older scheduler has started no deletion delay for rules whose meaning has changed.
-        int revision = Math.max(message.getQueryRevision(), ChangedQueries.OF_0_13);
+        int revision = Math.max(message.getQueryRevision(), QuerySemanticsRevision.OF_0_13);
         if (message.getRulesList().stream()
                 .anyMatch(rule -> ExpiredTraces.hasChangedSince(revision, rule.getQuery()))) {
             throw new IOException(

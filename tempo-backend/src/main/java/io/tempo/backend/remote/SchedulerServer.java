@@ -13,7 +13,7 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.StandbyException;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
-import io.tempo.core.server.Access;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.tempopb.BackendSchedulerGrpc;
 import io.tempo.core.tempopb.JobStatus;
 import io.tempo.core.tempopb.NeighboursRequest;
@@ -78,7 +78,7 @@ public final class SchedulerServer {
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
                         .build(),
-                Access.INTERNAL);
+                RoutePermission.INTERNAL);
     }
 
     private void next(NextJobRequest request, StreamObserver<NextJobResponse> worker) {

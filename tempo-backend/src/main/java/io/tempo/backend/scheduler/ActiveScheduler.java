@@ -7,20 +7,20 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.index.IndexScheduler;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
-import io.tempo.backend.scheduler.redaction.OtherProcesses;
+import io.tempo.backend.scheduler.redaction.OtherProcessReports;
 import io.tempo.backend.scheduler.redaction.RedactionQueue;
 import io.tempo.backend.scheduler.redaction.RedactionRun;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
-import io.tempo.backend.scheduler.retention.DiskSpace;
+import io.tempo.backend.scheduler.retention.DiskSpaceGuard;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.retention.PinRenewal;
-import io.tempo.backend.scheduler.retention.Retention;
+import io.tempo.backend.scheduler.retention.RetentionEnforcer;
 import io.tempo.backend.scheduler.retention.RetentionHolds;
 import io.tempo.backend.scheduler.state.BlockFailure;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
-import io.tempo.backend.scheduler.state.Commit;
 import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.JobLock;
+import io.tempo.backend.scheduler.state.PendingJobCommit;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerState;
@@ -66,16 +66,16 @@ final class ActiveScheduler {
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final FinishedJobs finished;
-    private final Committer committer;
+    private final JobCommitter committer;
     private final MergeQueue merges;
     private final BlockListRefresh refresh;
     private final IndexScheduler indexes;
     private final RedactionQueue redactions;
     private final long since;
-    private final Retention retention;
+    private final RetentionEnforcer retention;
     private final RetentionHolds holds;
     private final ExpiredBlocks expired;
-    private final DiskSpace disk;
+    private final DiskSpaceGuard disk;
     private final PinRenewal pins;
     private volatile boolean ready;
 
@@ -99,7 +99,7 @@ final class ActiveScheduler {
         this.finished = finished;
         this.refresh = refresh;
         this.expired = new ExpiredBlocks(stateStore, context, jobLock);
-        this.committer = new Committer(stateStore, context, expired);
+        this.committer = new JobCommitter(stateStore, context, expired);
         this.holds = new RetentionHolds(stateStore, context);
         this.merges = new MergeQueue(context, holds);
         this.indexes =
@@ -108,7 +108,7 @@ final class ActiveScheduler {
                                 context.indexes(),
                                 context.blocks(),
                                 context.sizes(),
-                                new CompactionOutlook(stateStore, context, merges, jobLock),
+                                new PendingCompactions(stateStore, context, merges, jobLock),
                                 context.clocks(),
                                 context.quietAfter(),
                                 SILENCE));
@@ -121,11 +121,11 @@ final class ActiveScheduler {
                                 new BlockDeleter(stateStore, context, expired),
                                 indexes,
                                 local,
-                                new OtherProcesses(stateStore, context),
+                                new OtherProcessReports(stateStore, context),
                                 refresh,
                                 jobLock));
-        this.retention = new Retention(stateStore, context, expired, holds, redactions);
-        this.disk = new DiskSpace(stateStore, context, expired);
+        this.retention = new RetentionEnforcer(stateStore, context, expired, holds, redactions);
+        this.disk = new DiskSpaceGuard(stateStore, context, expired);
         this.pins = new PinRenewal(stateStore, context, expired, redactions);
         this.since = context.clocks().nanos();
     }
@@ -350,7 +350,7 @@ final class ActiveScheduler {
         }
         Optional<UUID> gone =
                 result instanceof BlockJobResult.Rewritten ? goneInput(id) : Optional.empty();
-        Optional<Commit> commit = Optional.empty();
+        Optional<PendingJobCommit> commit = Optional.empty();
         synchronized (jobLock) {
             RunningJob job = stateStore.state().job(id).orElse(null);
             if (job == null) {
@@ -358,7 +358,7 @@ final class ActiveScheduler {
             }
             switch (result) {
                 case BlockJobResult.Rewritten(BlockMeta block) -> {
-                    commit = begin(new Commit(job, block), gone);
+                    commit = begin(new PendingJobCommit(job, block), gone);
                     if (commit.isEmpty()) {
                         return false;
                     }
@@ -395,7 +395,8 @@ final class ActiveScheduler {
     }
 
     /** Records a commit; empty if the job's result is unusable. */
-    private Optional<Commit> begin(Commit commit, Optional<UUID> gone) throws IOException {
+    private Optional<PendingJobCommit> begin(PendingJobCommit commit, Optional<UUID> gone)
+            throws IOException {
         RunningJob job = commit.job();
         BlockMeta block = commit.block();
         if (block != null
@@ -486,7 +487,7 @@ final class ActiveScheduler {
     }
 
     /** False if it has failed. */
-    private boolean finish(Commit commit) {
+    private boolean finish(PendingJobCommit commit) {
         try {
             if (committer.finish(commit)) {
                 ended(commit.job(), true, outcome(commit.block()));
@@ -576,7 +577,7 @@ final class ActiveScheduler {
         }
         giveUpLostJobs();
         boolean committed = true;
-        for (Commit commit : stateStore.state().commits()) {
+        for (PendingJobCommit commit : stateStore.state().commits()) {
             committed &= finish(commit);
         }
         Instant now = context.clocks().now();

@@ -10,7 +10,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.FinishedJobs;
@@ -19,9 +19,9 @@ import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PlainText;
-import io.tempo.core.split.Neighbours;
+import io.tempo.core.server.PlainTextResponses;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.split.NeighbourBlocks;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.LeaseLostException;
 import io.tempo.core.storage.lease.SharedState;
@@ -58,12 +58,12 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private static final String PAUSED =
             "Tempo's own backend-scheduler is running; it has recently written "
-                    + TempoScheduler.STATE;
+                    + ForeignSchedulerDetector.STATE;
 
     private final SchedulerContext context;
     private final BlockListRefresh refresh;
     private final SharedState shared;
-    private final Redactions.State state = new StateAccess();
+    private final RedactionManager.State state = new StateAccess();
     private final LocalRedactions local;
     private final FinishedJobs finished;
     private final PeriodicTask leaseKeeper;
@@ -271,8 +271,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private boolean isTempoAtWork(ActiveScheduler now) throws IOException {
         boolean before = paused;
-        Optional<Instant> seen = TempoScheduler.lastSeen(context.store().objects());
-        Instant silentSince = context.clocks().now().minus(TempoScheduler.SILENCE);
+        Optional<Instant> seen = ForeignSchedulerDetector.lastSeen(context.store().objects());
+        Instant silentSince = context.clocks().now().minus(ForeignSchedulerDetector.SILENCE);
         paused = seen.filter(silentSince::isBefore).isPresent();
         if (seen.isPresent() && !paused) {
             // Tempo may only be down, and its retention may be longer than the default.
@@ -326,7 +326,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     @Override
     public List<BlockMeta> neighbours(BlockMeta block) {
-        return Neighbours.of(block, context.blocks().blocks(new TenantId(block.tenantId())).live());
+        return NeighbourBlocks.of(
+                block, context.blocks().blocks(new TenantId(block.tenantId())).live());
     }
 
     @Override
@@ -350,12 +351,12 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     // ---- API and status ----
 
     /** Accepts redactions, whether or not this process has the lease. */
-    public Redactions redactions() {
-        return new Redactions(state, context.store().objects(), context.clocks().clock());
+    public RedactionManager redactions() {
+        return new RedactionManager(state, context.store().objects(), context.clocks().clock());
     }
 
     /** Changes the shared state through the lease while this process has it. */
-    private final class StateAccess implements Redactions.State {
+    private final class StateAccess implements RedactionManager.State {
 
         @Override
         public ObjectNode read() throws IOException {
@@ -377,10 +378,10 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public void register(ServerBuilder http) {
         http.route()
                 .get("/status/backendscheduler")
-                .decorator(Access.OPERATOR)
+                .decorator(RoutePermission.OPERATOR)
                 .build((ctx, request) ->
                         HttpResponse.of(
-                                () -> PlainText.of(HttpStatus.OK, status()),
+                                () -> PlainTextResponses.of(HttpStatus.OK, status()),
                                 ctx.blockingTaskExecutor()));
     }
 

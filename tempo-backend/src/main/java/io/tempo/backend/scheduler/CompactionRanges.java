@@ -3,7 +3,7 @@ package io.tempo.backend.scheduler;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.HashRange;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.model.SizeThresholds;
 
 import java.util.Collection;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 final class CompactionRanges {
 
     private static final int BLOCKS_PER_WINDOW = 6;
-    private static final long FULL_BYTES = SizeSettings.get("hashRangeBytes", 1 << 30);
+    private static final long FULL_BYTES = SizeThresholds.get("hashRangeBytes", 1 << 30);
 
     /** With a smaller share of bytes in narrow blocks, these are just blocks of a few traces. */
     private static final double MIN_NARROW_SHARE = 0.1;

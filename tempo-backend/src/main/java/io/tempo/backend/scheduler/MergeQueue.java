@@ -4,9 +4,9 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.scheduler.retention.RetentionHolds;
+import io.tempo.backend.scheduler.state.BlockExpiry;
 import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerState;
@@ -14,7 +14,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.KnownBlocks;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.time.Duration;
@@ -63,8 +63,8 @@ final class MergeQueue {
     private boolean hasManyBlocks;
     private volatile boolean changed;
 
-    private final PartlyExpired partlyExpired = new PartlyExpired();
-    private final Deduplication deduplication;
+    private final PartlyExpiredBlocks partlyExpired = new PartlyExpiredBlocks();
+    private final DeduplicationPlanner deduplication;
 
     /**
      * Blocks of a tenant to be merged, or one that is to be rewritten.
@@ -104,10 +104,10 @@ final class MergeQueue {
     MergeQueue(SchedulerContext context, RetentionHolds holds) {
         this.context = context;
         this.holds = holds;
-        this.deduplication = new Deduplication(context);
+        this.deduplication = new DeduplicationPlanner(context);
     }
 
-    Deduplication deduplication() {
+    DeduplicationPlanner deduplication() {
         return deduplication;
     }
 
@@ -128,7 +128,7 @@ final class MergeQueue {
         return Optional.of(new BlockJob.Drop(merge.expired, others));
     }
 
-    PartlyExpired partlyExpired() {
+    PartlyExpiredBlocks partlyExpired() {
         return partlyExpired;
     }
 
@@ -274,7 +274,7 @@ final class MergeQueue {
         Set<BlockMeta> merged = new HashSet<>();
         List<BlockMeta> mergeable = mergeable(tenant, free);
         Predicate<List<BlockMeta>> isPremature =
-                MergeSelection.premature(
+                MergeSelector.premature(
                         live.stream().filter(block -> busy.contains(block.blockId())).toList(),
                         limits(policy));
         for (List<BlockMeta> inputs : select(live, mergeable, policy, retentionSince)) {
@@ -284,11 +284,11 @@ final class MergeQueue {
                 continue;
             }
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
-            Lifetime lifetime = policy.retention().of(last, retentionSince);
+            BlockExpiry lifetime = policy.retention().of(last, retentionSince);
             merges.add(new Merge(tenant, inputs, lifetime.expired(asOf)));
         }
         for (BlockMeta block : free) {
-            Lifetime lifetime = policy.retention().of(block, retentionSince);
+            BlockExpiry lifetime = policy.retention().of(block, retentionSince);
             if (!merged.contains(block) && partlyExpired.test(block, lifetime, asOf)) {
                 merges.add(new Merge(tenant, List.of(block), lifetime.expired(asOf)));
             } else if (!merged.contains(block)
@@ -327,7 +327,8 @@ final class MergeQueue {
     /** Blocks that may share spans are merged only after the duplicates are removed. */
     private List<BlockMeta> mergeable(TenantId tenant, List<BlockMeta> blocks) {
         Set<UUID> apart = new HashSet<>(keptApart);
-        for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
+        for (PossiblyDuplicateBlock candidate :
+                context.blocks().blocks(tenant).possibleDuplicates()) {
             candidate.blocks().forEach(block -> apart.add(block.blockId()));
         }
         return blocks.stream().filter(block -> !apart.contains(block.blockId())).toList();
@@ -351,13 +352,13 @@ final class MergeQueue {
                 .toList();
     }
 
-    /** As {@link MergeSelection#unmergedAge}; callable from any thread. */
+    /** As {@link MergeSelector#unmergedAge}; callable from any thread. */
     Duration unmergedAge(TenantId tenant) {
         CompactionPolicy policy = context.policy().apply(tenant);
         List<BlockMeta> live = context.blocks().blocks(tenant).live();
         return policy.disabled()
                 ? Duration.ZERO
-                : MergeSelection.unmergedAge(live, limits(policy), context.clocks().now());
+                : MergeSelector.unmergedAge(live, limits(policy), context.clocks().now());
     }
 
     private MergeLimits limits(CompactionPolicy policy) {
@@ -373,18 +374,18 @@ final class MergeQueue {
         List<List<BlockMeta>> merges = new ArrayList<>();
         List<BlockMeta> large = free;
         if (hasManyBlocks) {
-            WideWindows windows = WideWindows.of(limits, policy.retention());
+            WideCompactionWindows windows = WideCompactionWindows.of(limits, policy.retention());
             List<BlockMeta> small = free.stream().filter(windows::isSmall).toList();
             large = free.stream().filter(block -> !windows.isSmall(block)).toList();
-            merges.addAll(MergeSelection.selectSmall(small, limits, windows, since, now));
+            merges.addAll(MergeSelector.selectSmall(small, limits, windows, since, now));
         }
         CompactionRanges ranges = CompactionRanges.of(live, limits);
-        merges.addAll(MergeSelection.select(large, limits, ranges, since, now));
+        merges.addAll(MergeSelector.select(large, limits, ranges, since, now));
         Set<UUID> freeIds = free.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
         List<BlockMeta> changing = new ArrayList<>(live);
         changing.removeIf(block -> freeIds.contains(block.blockId()));
         merges.forEach(changing::addAll);
-        merges.addAll(MergeSelection.selectLeftovers(large, changing, limits, ranges, since, now));
+        merges.addAll(MergeSelector.selectLeftovers(large, changing, limits, ranges, since, now));
         return merges;
     }
 }

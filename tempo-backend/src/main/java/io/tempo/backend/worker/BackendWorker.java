@@ -8,7 +8,7 @@ import io.tempo.backend.job.StandbyException;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.memory.WorkBudget;
+import io.tempo.core.memory.ConcurrencyBudget;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -53,13 +53,13 @@ public final class BackendWorker implements AutoCloseable {
     private final BlockRewriter rewriter;
     private final BlockIndexer indexer;
     private final WorkerResources resources;
-    private final WorkBudget budget;
+    private final ConcurrencyBudget budget;
     private final BackoffConfig retries;
     private final Duration timeToFinish;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
     private final JobPacing pacing;
-    private final JobPolls polls;
+    private final JobPollScheduler polls;
     private final PeriodicTask heartbeats;
     private final AtomicLong turns = new AtomicLong();
 
@@ -91,7 +91,7 @@ public final class BackendWorker implements AutoCloseable {
         this.rewriter = rewriter;
         this.indexer = indexer;
         this.resources = resources;
-        this.budget = new WorkBudget(resources.memory().limit(), resources.maxJobs());
+        this.budget = new ConcurrencyBudget(resources.memory().limit(), resources.maxJobs());
         this.retries = retries;
         this.timeToFinish = timeToFinish;
         Thread.Builder builder = Thread.ofPlatform().daemon().name("backend-worker-", 0);
@@ -100,7 +100,7 @@ public final class BackendWorker implements AutoCloseable {
         }
         this.pacing = new JobPacing(resources, threads, this::pause);
         this.polls =
-                new JobPolls(
+                new JobPollScheduler(
                         pacing::hasRoomBeside,
                         jobs::hasUrgentWork,
                         misses -> (problem.isEmpty() ? pauses : retries).after(misses),
@@ -204,7 +204,7 @@ public final class BackendWorker implements AutoCloseable {
         boolean indexes = job.kind() == JobKind.INDEX;
         // Somebody waits for a redaction.
         boolean isUrgent = !indexes && !(job.operation() instanceof BlockJob.Merge);
-        try (WorkBudget.Grant grant = budget.acquire(wantedBytes(job));
+        try (ConcurrencyBudget.Grant grant = budget.acquire(wantedBytes(job));
                 JobMemory memory = new JobMemory(resources.memory(), limitBytes(grant));
                 JobPacing.Pace pace = pacing.begin(inputBytes(job), isUrgent)) {
             if (stopping.getCount() == 0) {
@@ -237,7 +237,7 @@ public final class BackendWorker implements AutoCloseable {
         return Math.min(wanted, resources.maxJobBytes());
     }
 
-    private long limitBytes(WorkBudget.Grant grant) {
+    private long limitBytes(ConcurrencyBudget.Grant grant) {
         return Math.min(grant.bytes(), resources.maxJobBytes());
     }
 

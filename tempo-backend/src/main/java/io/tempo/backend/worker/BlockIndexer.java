@@ -11,10 +11,10 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.search.Omissions;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.index.search.OmittedFields;
+import io.tempo.core.model.SizeThresholds;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.split.Neighbours;
+import io.tempo.core.split.NeighbourBlocks;
 import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
@@ -35,7 +35,7 @@ public final class BlockIndexer {
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
 
     /** Queries read the traces of a smaller block about as fast without trace copies. */
-    private static final long LEAST_COPIED_BYTES = SizeSettings.get("copiedBlockBytes", 8 << 20);
+    private static final long LEAST_COPIED_BYTES = SizeThresholds.get("copiedBlockBytes", 8 << 20);
 
     /** Heap for a fragment of a split trace while these are found. */
     private static final int FRAGMENT_BYTES = 128;
@@ -114,7 +114,7 @@ public final class BlockIndexer {
 
     private void reportOmissions(IndexEntry index) throws IOException {
         IndexFile file = store.open(index);
-        if (Omissions.hasUnnamed(file)) {
+        if (OmittedFields.hasUnnamed(file)) {
             omittedFields.increment();
             warnings.warn(
                     index.tenant(),
@@ -123,7 +123,7 @@ public final class BlockIndexer {
                             + " IDs into keys",
                     index.key());
         }
-        List<String> fields = Omissions.fields(file);
+        List<String> fields = OmittedFields.fields(file);
         omittedFields.increment(fields.size());
         if (!fields.isEmpty()) {
             warnings.warn(
@@ -180,7 +180,7 @@ public final class BlockIndexer {
         TraceIds split = TraceIds.NONE;
         try {
             split =
-                    Neighbours.sharedTraces(
+                    NeighbourBlocks.sharedTraces(
                             store.blocks(),
                             block,
                             scheduler.neighbours(block),

@@ -6,8 +6,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.ExpiredTraces;
-import io.tempo.backend.job.TraceChoice;
-import io.tempo.backend.job.TraceList;
+import io.tempo.backend.job.JobTraceFilter;
+import io.tempo.backend.job.TraceIdListFile;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -15,7 +15,7 @@ import io.tempo.core.block.BlockSource;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
-import io.tempo.core.block.SpooledSource;
+import io.tempo.core.block.SpooledBlockSource;
 import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
@@ -29,7 +29,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -132,7 +132,10 @@ public final class BlockRewriter {
             for (BlockMeta input : job.inputs()) {
                 try {
                     BlockSource source = store.source(input);
-                    source = readsAll ? spools.register(new SpooledSource(source, pace)) : source;
+                    source =
+                            readsAll
+                                    ? spools.register(new SpooledBlockSource(source, pace))
+                                    : source;
                     inputs.add(BlockReader.open(input, source, cache));
                 } catch (IOException e) {
                     return failure(
@@ -144,9 +147,9 @@ public final class BlockRewriter {
                 case BlockJob.Merge _ -> merge(job, inputs, null, memory);
                 case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
                         dropDuplicates(job, inputs, originals, memory);
-                case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
+                case BlockJob.Drop(JobTraceFilter traces, List<BlockMeta> others) ->
                         drop(job, inputs, filter(job, traces, others), memory);
-                case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
+                case BlockJob.Search(JobTraceFilter traces, List<BlockMeta> others) ->
                         new BlockSearch(
                                         store,
                                         job,
@@ -168,9 +171,9 @@ public final class BlockRewriter {
         }
     }
 
-    private DropFilter filter(BlockJob job, TraceChoice traces) throws IOException {
+    private DropFilter filter(BlockJob job, JobTraceFilter traces) throws IOException {
         return traces.filter(list ->
-                TraceList.read(store.objects(), job.tenant(), list, id -> mayHave(job, id)));
+                TraceIdListFile.read(store.objects(), job.tenant(), list, id -> mayHave(job, id)));
     }
 
     private boolean mayHave(BlockJob job, TraceId id) throws IOException {
@@ -183,7 +186,7 @@ public final class BlockRewriter {
     }
 
     /** A filter that judges traces together with their fragments in other blocks. */
-    private DropFilter filter(BlockJob job, TraceChoice traces, List<BlockMeta> others)
+    private DropFilter filter(BlockJob job, JobTraceFilter traces, List<BlockMeta> others)
             throws IOException {
         if (others.isEmpty()) {
             return filter(job, traces);
@@ -228,7 +231,8 @@ public final class BlockRewriter {
     private BlockJobResult dropDuplicates(
             BlockJob job, List<BlockReader> inputs, List<BlockMeta> originals, JobMemory memory)
             throws IOException {
-        PossibleDuplicate candidate = new PossibleDuplicate(job.inputs().getFirst(), originals);
+        PossiblyDuplicateBlock candidate =
+                new PossiblyDuplicateBlock(job.inputs().getFirst(), originals);
         DuplicateSpans duplicates = DuplicateSpans.of(store, candidate, ASSEMBLED_BYTES);
         SpanDropFilter filter =
                 table -> {

@@ -2,9 +2,9 @@ package io.tempo.backend.worker;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
-import io.tempo.backend.job.TraceChoice;
-import io.tempo.backend.job.TraceList;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.JobTraceFilter;
+import io.tempo.backend.job.RedactionSelector;
+import io.tempo.backend.job.TraceIdListFile;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.merge.DropFilter;
@@ -39,7 +39,7 @@ final class BlockSearch {
     private final BlockStore store;
     private final BlockJob job;
     private final List<BlockReader> inputs;
-    private final TraceChoice traces;
+    private final JobTraceFilter traces;
     private final Filters filters;
 
     private final List<BlockMeta> readable = new ArrayList<>();
@@ -55,7 +55,7 @@ final class BlockSearch {
             BlockStore store,
             BlockJob job,
             List<BlockReader> inputs,
-            TraceChoice traces,
+            JobTraceFilter traces,
             Filters filters) {
         this.store = store;
         this.job = job;
@@ -89,12 +89,12 @@ final class BlockSearch {
             }
         }
         if (!unreadable.isEmpty()
-                && traces instanceof TraceSelector selector
+                && traces instanceof RedactionSelector selector
                 && selector.relatesSpans()) {
             found.removeIf(this::mayHaveUnreadableFragment);
         }
         if (!found.isEmpty()) {
-            TraceList.write(store.objects(), job.tenant(), job.output(), found);
+            TraceIdListFile.write(store.objects(), job.tenant(), job.output(), found);
         }
         return unreadable.isEmpty()
                 ? new BlockJobResult.Unchanged(found.size())

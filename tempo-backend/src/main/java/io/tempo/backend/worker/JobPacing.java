@@ -8,9 +8,9 @@ import java.util.function.Predicate;
 
 /**
  * Lets the jobs of a worker yield to other work. Redactions come first, then the older jobs. The
- * first job always advances, with a {@link LowPriority}. Each further one runs only on a processor
- * and in memory that nothing else needs: it pauses while there is no such processor, and is
- * interrupted when memory gets short. Thread-safe.
+ * first job always advances, with a {@link LowPriorityThrottle}. Each further one runs only on a
+ * processor and in memory that nothing else needs: it pauses while there is no such processor, and
+ * is interrupted when memory gets short. Thread-safe.
  */
 final class JobPacing {
 
@@ -19,7 +19,7 @@ final class JobPacing {
     private final Predicate<Duration> pause;
 
     /** Only the first job uses it, or a poll while no job runs. */
-    private final LowPriority priority;
+    private final LowPriorityThrottle priority;
 
     /** In the order of their priority. Changed while this is locked. */
     private final List<Pace> running = new CopyOnWriteArrayList<>();
@@ -41,7 +41,7 @@ final class JobPacing {
         this.resources = resources;
         this.threads = threads;
         this.pause = pause;
-        this.priority = new LowPriority(this::othersLoad, this::delaysQueries, pause);
+        this.priority = new LowPriorityThrottle(this::othersLoad, this::delaysQueries, pause);
     }
 
     /**
@@ -69,7 +69,7 @@ final class JobPacing {
                 && needed <= resources.spareBytes().getAsLong();
     }
 
-    /** As {@link LowPriority#wasIdle}; only while no job runs. */
+    /** As {@link LowPriorityThrottle#wasIdle}; only while no job runs. */
     void wasIdle(Duration time) {
         priority.wasIdle(time);
     }
@@ -111,7 +111,7 @@ final class JobPacing {
         public void run() {
             if (System.nanoTime() - nextCheckNanos >= 0) {
                 yieldToOthers();
-                nextCheckNanos = System.nanoTime() + LowPriority.STEP.toNanos();
+                nextCheckNanos = System.nanoTime() + LowPriorityThrottle.STEP.toNanos();
             }
         }
 
@@ -123,7 +123,7 @@ final class JobPacing {
                     thread.interrupt();
                     return;
                 }
-                if (ahead < freeProcessors() || pause.test(LowPriority.STEP)) {
+                if (ahead < freeProcessors() || pause.test(LowPriorityThrottle.STEP)) {
                     return;
                 }
             }

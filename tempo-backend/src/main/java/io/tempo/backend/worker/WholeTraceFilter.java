@@ -3,7 +3,7 @@ package io.tempo.backend.worker;
 import com.google.common.collect.Lists;
 
 import io.tempo.backend.job.ExpiredTraces;
-import io.tempo.backend.job.TraceChoice;
+import io.tempo.backend.job.JobTraceFilter;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.Bounds;
@@ -12,11 +12,11 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.split.FragmentChains;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.JoinedTable;
-import io.tempo.core.split.SplitFinder;
-import io.tempo.core.split.TraceBatches;
-import io.tempo.core.split.TraceChains;
+import io.tempo.core.split.SplitTraceBatches;
+import io.tempo.core.split.SplitTraceFinder;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
@@ -62,7 +62,7 @@ final class WholeTraceFilter implements DropFilter {
      *     judge
      */
     static DropFilter of(
-            TraceChoice traces,
+            JobTraceFilter traces,
             DropFilter filter,
             BlockStore store,
             List<BlockMeta> inputs,
@@ -71,12 +71,12 @@ final class WholeTraceFilter implements DropFilter {
             throws IOException {
         BooleanSupplier interrupted = Thread.currentThread()::isInterrupted;
         try {
-            List<TraceBatches.Share> shares =
+            List<SplitTraceBatches.Share> shares =
                     findFragments(sources(store, inputs), sources(store, others), interrupted);
             Judge judge = new Judge(traces, filter, shares, maxTraceBytes, new TraceIds.Builder());
-            new TraceBatches(shares, maxTraceBytes, interrupted).forEach(judge);
+            new SplitTraceBatches(shares, maxTraceBytes, interrupted).forEach(judge);
             TraceIds split =
-                    TraceIds.union(shares.stream().map(TraceBatches.Share::traces).toList());
+                    TraceIds.union(shares.stream().map(SplitTraceBatches.Share::traces).toList());
             return new WholeTraceFilter(filter, split, judge.chosen.build());
         } catch (CancellationException e) {
             throw new InterruptedIOException(e.getMessage());
@@ -88,7 +88,7 @@ final class WholeTraceFilter implements DropFilter {
     }
 
     /** Compares all ids with the inputs' neighbours, and follows the split traces from there. */
-    private static List<TraceBatches.Share> findFragments(
+    private static List<SplitTraceBatches.Share> findFragments(
             List<FragmentSource> inputs, List<FragmentSource> others, BooleanSupplier interrupted)
             throws IOException {
         Bounds times =
@@ -97,12 +97,12 @@ final class WholeTraceFilter implements DropFilter {
         List<FragmentSource> far = new ArrayList<>();
         others.forEach(
                 other -> (FragmentSource.areNear(times, other.times()) ? near : far).add(other));
-        TraceChains<FragmentSource> chains = new TraceChains<>(far, FragmentSource::times);
+        FragmentChains<FragmentSource> chains = new FragmentChains<>(far, FragmentSource::times);
         for (List<FragmentSource> some :
                 near.isEmpty() ? List.of(near) : Lists.partition(near, NEIGHBOURS_AT_A_TIME)) {
             List<FragmentSource> compared = Stream.concat(inputs.stream(), some.stream()).toList();
-            SplitFinder.Found found =
-                    SplitFinder.find(
+            SplitTraceFinder.Found found =
+                    SplitTraceFinder.find(
                             compared,
                             inputs.size(),
                             Long.MAX_VALUE,
@@ -126,7 +126,8 @@ final class WholeTraceFilter implements DropFilter {
             }
         }
         return chains.fragments().entrySet().stream()
-                .map(fragment -> new TraceBatches.Share(fragment.getKey(), fragment.getValue()))
+                .map(fragment ->
+                        new SplitTraceBatches.Share(fragment.getKey(), fragment.getValue()))
                 .toList();
     }
 
@@ -143,12 +144,12 @@ final class WholeTraceFilter implements DropFilter {
     }
 
     private record Judge(
-            TraceChoice traces,
+            JobTraceFilter traces,
             DropFilter filter,
-            List<TraceBatches.Share> shares,
+            List<SplitTraceBatches.Share> shares,
             long maxTraceBytes,
             TraceIds.Builder chosen)
-            implements TraceBatches.Visitor {
+            implements SplitTraceBatches.Visitor {
         @Override
         public boolean needsAttributes() {
             return traces.readsAllAttributes();
@@ -182,7 +183,7 @@ final class WholeTraceFilter implements DropFilter {
 
         private boolean matchesAnyFragment(MatchingTraces query, TraceId trace) throws IOException {
             TraceIds id = TraceIds.of(List.of(trace));
-            for (TraceBatches.Share share : shares) {
+            for (SplitTraceBatches.Share share : shares) {
                 if (share.traces().contains(trace)) {
                     for (TraceTable fragment :
                             share.source().fragments(id, ReadThrottle.OPEN).orElseThrow()) {

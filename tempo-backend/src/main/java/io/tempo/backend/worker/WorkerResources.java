@@ -1,8 +1,8 @@
 package io.tempo.backend.worker;
 
+import io.tempo.core.memory.ConcurrencyBudget;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.MemoryPool;
-import io.tempo.core.memory.WorkBudget;
 
 import java.util.Collection;
 import java.util.function.BooleanSupplier;
@@ -15,7 +15,7 @@ import java.util.function.ToDoubleFunction;
  * @param memory of all jobs together
  * @param maxJobBytes the most heap for one job
  * @param maxJobs at a time
- * @param othersLoad as {@link OthersLoad}, given the worker's threads
+ * @param othersLoad as {@link ExternalCpuLoad}, given the worker's threads
  * @param hasQueries whether a query runs in this process; a merge then waits longer
  * @param spareBytes as {@link MemoryPool#spareBytes}
  */
@@ -40,9 +40,9 @@ public record WorkerResources(
         return new WorkerResources(
                 memory,
                 maxJobBytes,
-                WorkBudget.parallelism(memory.limit(), jobBytes),
+                ConcurrencyBudget.parallelism(memory.limit(), jobBytes),
                 Runtime.getRuntime().availableProcessors(),
-                new OthersLoad(),
+                new ExternalCpuLoad(),
                 pool.queries()::hasQueries,
                 pool::spareBytes);
     }

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.tempopb.JobType;
 import io.tempo.core.tempopb.NextJobResponse;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,8 @@ final class BlockJobCodecTest {
         assertThatThrownBy(() -> BlockJobCodec.decode(retention(CHANGED_RULE, 0)))
                 .hasMessageContaining("upgrade the backend-scheduler");
         assertThat(
-                        BlockJobCodec.decode(retention(CHANGED_RULE, ChangedQueries.REVISION))
+                        BlockJobCodec.decode(
+                                        retention(CHANGED_RULE, QuerySemanticsRevision.REVISION))
                                 .operation())
                 .isInstanceOf(BlockJob.Drop.class);
         assertThat(BlockJobCodec.decode(retention("{ status = error }", 0)).operation())

@@ -15,7 +15,7 @@ import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -114,12 +114,12 @@ class SchedulerClientTest {
                         new BlockJob.Drop(
                                 new ExpiredTraces(List.of(errors), true),
                                 List.of(meta(1), meta(3))),
-                        new BlockJob.Drop(new TraceSelector(ids, null, null, NOW)),
+                        new BlockJob.Drop(new RedactionSelector(ids, null, null, NOW)),
                         new BlockJob.Search(
-                                new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null),
+                                new RedactionSelector(List.of(), "{ name = \"a\" }", NOW, null),
                                 List.of()),
                         new BlockJob.Search(
-                                new TraceSelector(List.of(), "{ }", null, null),
+                                new RedactionSelector(List.of(), "{ }", null, null),
                                 List.of(meta(1), meta(3))),
                         new BlockJob.Drop(new FoundTraces(List.of(new UUID(3, 4)))),
                         new BlockJob.Drop(new FoundTraces(List.of())),

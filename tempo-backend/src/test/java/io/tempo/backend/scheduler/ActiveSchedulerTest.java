@@ -9,10 +9,10 @@ import com.google.common.collect.Iterables;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.RedactionSelectors;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
 import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.RunningJob;
@@ -20,7 +20,7 @@ import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -81,16 +81,17 @@ final class ActiveSchedulerTest {
         return scheduler.report(job.id(), written(job, job.output(), TENANT.value()));
     }
 
-    private void submitRedaction(TraceSelector traces, boolean dryRun) throws IOException {
+    private void submitRedaction(RedactionSelector traces, boolean dryRun) throws IOException {
         Redaction redaction = Redaction.of(TENANT, traces, dryRun, kit.clock.instant());
-        new RedactionSelectors(kit.store.objects()).put(redaction, traces);
-        kit.stateStore.changeDocument(document -> Redactions.write(List.of(redaction), document));
+        new RedactionSelectorStore(kit.store.objects()).put(redaction, traces);
+        kit.stateStore.changeDocument(
+                document -> RedactionManager.write(List.of(redaction), document));
         scheduler.redact();
         scheduler.redact();
     }
 
     private void redactATrace() throws IOException {
-        submitRedaction(new TraceSelector(List.of(new TraceId(0, 1)), null, null, null), false);
+        submitRedaction(new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null), false);
     }
 
     private Redaction redaction() {
@@ -120,7 +121,7 @@ final class ActiveSchedulerTest {
     @ValueSource(booleans = {true, false})
     void noJobIsAssignedWithAnOldBlockListOrAFullDisk(boolean isFull) throws IOException {
         scheduler.setReady(isFull);
-        kit.disk = isFull ? () -> new Disk.Room(1 << 30, 0) : Disk.ENDLESS;
+        kit.disk = isFull ? () -> new DiskCapacity.Room(1 << 30, 0) : DiskCapacity.ENDLESS;
         assertThat(scheduler.next("worker")).isEmpty();
 
         // Blocks that will be merged are not indexed.
@@ -282,7 +283,7 @@ final class ActiveSchedulerTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void theTracesThatASearchFindsAreListedAndInADryRunCounted(boolean dryRun) throws IOException {
-        submitRedaction(new TraceSelector(List.of(), "{ } | count() > 1", null, null), dryRun);
+        submitRedaction(new RedactionSelector(List.of(), "{ } | count() > 1", null, null), dryRun);
         BlockJob search = next();
 
         assertThat(scheduler.report(search.id(), new BlockJobResult.Unchanged(3))).isTrue();

@@ -11,7 +11,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
@@ -218,7 +218,8 @@ class BackendSchedulerTest {
         world.objects.put(
                 BlockStore.key(Simulation.TENANT, block.blockId(), BlockStore.DATA),
                 new byte[(int) block.size()]);
-        TraceSelector trace = new TraceSelector(List.of(new TraceId(0, 1)), null, null, null);
+        RedactionSelector trace =
+                new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null);
         process.turn();
         process.scheduler.redactions().submit(Simulation.TENANT, trace, false, "test");
 

@@ -9,9 +9,9 @@ import com.linecorp.armeria.server.Server;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
@@ -254,10 +254,10 @@ class BackupTest {
     void theInputOfARedactedBlockIsRedactedBeforeItIsLiveAgain(boolean truncated)
             throws IOException {
         server.workAll();
-        Redactions redactions = server.scheduler.redactions();
+        RedactionManager redactions = server.scheduler.redactions();
         redactions.submit(
                 TENANT,
-                new TraceSelector(List.of(new TraceId(0, 1)), null, null, null),
+                new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null),
                 false,
                 "test");
         for (int round = 0;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.json.Json;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -59,8 +59,8 @@ final class BlocksOfNewerTempoTest {
         withColumn(world.block(1, 11), "Similarity", Type.FIXED_LEN_BYTE_ARRAY);
         pass();
 
-        TraceSelector trace =
-                new TraceSelector(List.of(), "{ span:id = `0000000000000001` }", null, null);
+        RedactionSelector trace =
+                new RedactionSelector(List.of(), "{ span:id = `0000000000000001` }", null, null);
         server.scheduler.redactions().submit(TENANT, trace, false, "test");
         passDays();
 

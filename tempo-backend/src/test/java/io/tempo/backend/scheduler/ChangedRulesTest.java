@@ -11,11 +11,11 @@ import com.google.common.hash.Hashing;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -134,7 +134,8 @@ class ChangedRulesTest {
         world.block(1, 11, 21, 31);
         use(rule(1, 24), rule(21, 48));
         pass(72);
-        TraceSelector trace = new TraceSelector(List.of(new TraceId(0, 4)), null, null, null);
+        RedactionSelector trace =
+                new RedactionSelector(List.of(new TraceId(0, 4)), null, null, null);
         server.scheduler.redactions().submit(TENANT, trace, false, "test");
         for (int step = 0; step < 4; step++) {
             pass(1);
@@ -318,7 +319,8 @@ class ChangedRulesTest {
         upgradeFrom011();
         pass(1);
 
-        TraceSelector trace = new TraceSelector(List.of(), "{ span.price = 20 }", null, null);
+        RedactionSelector trace =
+                new RedactionSelector(List.of(), "{ span.price = 20 }", null, null);
         server.scheduler.redactions().submit(TENANT, trace, false, "test");
         for (int step = 0; step < 4; step++) {
             pass(1);

@@ -89,7 +89,7 @@ final class CompactionRangesTest {
                             .withHashRange(HashRange.part(1, 2, i % 4)));
         }
         List<List<BlockMeta>> merges =
-                MergeSelection.select(
+                MergeSelector.select(
                         live,
                         LIMITS,
                         CompactionRanges.of(live, LIMITS),
@@ -128,7 +128,7 @@ final class CompactionRangesTest {
                 for (var planned = plan(now); !planned.isEmpty(); planned = plan(now)) {
                     planned.forEach(this::merge);
                 }
-                Duration unmerged = MergeSelection.unmergedAge(live, LIMITS, now);
+                Duration unmerged = MergeSelector.unmergedAge(live, LIMITS, now);
                 longestUnmerged =
                         unmerged.compareTo(longestUnmerged) > 0 ? unmerged : longestUnmerged;
             }
@@ -175,10 +175,10 @@ final class CompactionRangesTest {
         private List<List<BlockMeta>> plan(Instant now) {
             CompactionRanges ranges = CompactionRanges.of(live, LIMITS);
             List<List<BlockMeta>> planned =
-                    new ArrayList<>(MergeSelection.select(live, LIMITS, ranges, Instant.MIN, now));
+                    new ArrayList<>(MergeSelector.select(live, LIMITS, ranges, Instant.MIN, now));
             List<BlockMeta> changing = planned.stream().flatMap(List::stream).toList();
             planned.addAll(
-                    MergeSelection.selectLeftovers(
+                    MergeSelector.selectLeftovers(
                             live, changing, LIMITS, ranges, Instant.MIN, now));
             return planned;
         }

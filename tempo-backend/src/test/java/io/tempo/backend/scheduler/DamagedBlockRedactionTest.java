@@ -5,7 +5,7 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
@@ -66,11 +66,11 @@ final class DamagedBlockRedactionTest {
         simulation.objects.put(dataOf(block), backup.get(dataOf(block)));
     }
 
-    private static TraceSelector query(String query) {
-        return new TraceSelector(List.of(), query, null, null);
+    private static RedactionSelector query(String query) {
+        return new RedactionSelector(List.of(), query, null, null);
     }
 
-    private void submit(TraceSelector traces, boolean dryRun) throws IOException {
+    private void submit(RedactionSelector traces, boolean dryRun) throws IOException {
         server = simulation.new Server("first");
         server.turn();
         server.scheduler.redactions().submit(TENANT, traces, dryRun, "test");
@@ -126,8 +126,8 @@ final class DamagedBlockRedactionTest {
 
         submit(
                 selection.equals("ids")
-                        ? new TraceSelector(List.of(new TraceId(0, 2)), null, null, null)
-                        : new TraceSelector(List.of(), "{ span:id =~ `0*b` }", from, null),
+                        ? new RedactionSelector(List.of(new TraceId(0, 2)), null, null, null)
+                        : new RedactionSelector(List.of(), "{ span:id =~ `0*b` }", from, null),
                 false);
 
         assertThat(readableSpans(damaged)).containsExactly(1L, 21L);
@@ -202,7 +202,7 @@ final class DamagedBlockRedactionTest {
         String key = BlockStore.key(TENANT, damaged.blockId(), BlockStore.META);
         byte[] intact = simulation.objects.get(key);
         simulation.objects.put(key, new byte[intact.length]);
-        submit(new TraceSelector(List.of(), "{ }", null, null, true), false);
+        submit(new RedactionSelector(List.of(), "{ }", null, null, true), false);
         run(Duration.ofDays(2));
         simulation.block(21);
         run(Duration.ofDays(2));
@@ -264,7 +264,7 @@ final class DamagedBlockRedactionTest {
         BlockMeta damaged = damage(simulation.block(31));
         simulation.block(1, 11);
 
-        submit(new TraceSelector(List.of(), "{ }", Instant.EPOCH, null), true);
+        submit(new RedactionSelector(List.of(), "{ }", Instant.EPOCH, null), true);
 
         assertThat(redaction().state()).isEqualTo(State.DONE);
         assertThat(redaction().found()).isEqualTo(2);

@@ -4,11 +4,11 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
-import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.columns.LogRecordSpans;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +58,7 @@ class DividedTracesTest {
                         new CompactionPolicy(true, Duration.ZERO, Simulation.KEEP.retention()));
                 Simulation.Server server = start(world, division);
                 Instant from = hasTimeRange ? world.clock.instant().minusSeconds(60) : null;
-                TraceSelector traces = new TraceSelector(List.of(), query, from, null);
+                RedactionSelector traces = new RedactionSelector(List.of(), query, from, null);
 
                 server.scheduler.redactions().submit(TENANT, traces, false, "test");
                 for (int step = 0; step < 8; step++) {
@@ -121,8 +121,8 @@ class DividedTracesTest {
         if (id == 13 || id == 31) {
             spans.service("billing");
             spans.scope("billing-logger", "", Map.of());
-            spans.begin(id / 10, id, id - 1).name(LoggedExceptions.SPAN_NAME).time(nanos, 0);
-            spans.status(LoggedExceptions.STATUS, "");
+            spans.begin(id / 10, id, id - 1).name(LogRecordSpans.SPAN_NAME).time(nanos, 0);
+            spans.status(LogRecordSpans.STATUS, "");
             spans.event(0, "exception", Map.of("exception.message", "secret")).end();
         } else {
             spans.service("web");

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
@@ -116,7 +116,8 @@ class DuplicateBlocksTest {
         ofIngester(earlier, 1, 11);
         ofGenerator(earlier, 1, 11);
         server.turn();
-        TraceSelector first = new TraceSelector(List.of(new TraceId(0, 1)), null, null, null);
+        RedactionSelector first =
+                new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null);
         server.scheduler.redactions().submit(TENANT, first, false, "test");
         settle();
         assertThat(world.spans()).as("compaction is disabled").containsExactly(11L, 11L);

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
@@ -271,7 +271,8 @@ class IndexingTest {
     // ---- redaction ----
 
     private Redaction redact(long trace) throws IOException {
-        TraceSelector ids = new TraceSelector(List.of(new TraceId(0, trace)), null, null, null);
+        RedactionSelector ids =
+                new RedactionSelector(List.of(new TraceId(0, trace)), null, null, null);
         return server.scheduler.redactions().submit(TENANT, ids, false, "test");
     }
 
@@ -388,7 +389,7 @@ class IndexingTest {
     @Test
     void aDayFileGoesWithABlockWhoseTracesHaveExpired() throws IOException {
         var rule =
-                new Limits.TraceRetention(
+                new OverrideLimits.TraceRetention(
                         "{ span:id = \"000000000000000b\" }", DAY.multipliedBy(9));
         world.policies.put(
                 TENANT,
@@ -432,7 +433,7 @@ class IndexingTest {
     void dayFilesGoWhenTempoDeletesTheirBlocks() throws IOException {
         List<BlockMeta> blocks = day(3, 2);
         run(MINUTE);
-        world.objects.put(TempoScheduler.STATE, new byte[0]);
+        world.objects.put(ForeignSchedulerDetector.STATE, new byte[0]);
         server.store.delete(TENANT, blocks.getFirst().blockId());
 
         run(MINUTE);

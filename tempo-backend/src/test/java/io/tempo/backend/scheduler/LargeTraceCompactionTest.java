@@ -5,7 +5,7 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJobResult;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
@@ -68,12 +68,12 @@ class LargeTraceCompactionTest {
         server.turn();
         assertThat(server.work()).get().isInstanceOf(BlockJobResult.Oversized.class);
 
-        redact(new TraceSelector(List.of(new TraceId(0, NEIGHBOUR)), null, null, null));
+        redact(new RedactionSelector(List.of(new TraceId(0, NEIGHBOUR)), null, null, null));
 
         assertThat(world.spans()).hasSize(1 + 35);
     }
 
-    private void redact(TraceSelector traces) throws IOException {
+    private void redact(RedactionSelector traces) throws IOException {
         server.scheduler.redactions().submit(TENANT, traces, false, "test");
         run();
         run();

@@ -12,7 +12,7 @@ import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockOrigin;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
@@ -226,8 +226,8 @@ class ManyBlocksTest {
     }
 
     private static List<Long> hours(Duration retention, TraceRetention... rules) {
-        WideWindows windows =
-                WideWindows.of(
+        WideCompactionWindows windows =
+                WideCompactionWindows.of(
                         LIMITS, new RetentionPolicy(retention, "", List.of(rules), 0, false));
         return List.of(windows.recent().toHours(), windows.old().toHours());
     }
@@ -236,6 +236,6 @@ class ManyBlocksTest {
     void aMergedBlockIsAtMostAHundredthOfTheSizeLimit() {
         RetentionPolicy limited = new RetentionPolicy(RETENTION, "", List.of(), 400_000, false);
 
-        assertThat(WideWindows.of(LIMITS, limited).smallBytes()).isEqualTo(1000);
+        assertThat(WideCompactionWindows.of(LIMITS, limited).smallBytes()).isEqualTo(1000);
     }
 }

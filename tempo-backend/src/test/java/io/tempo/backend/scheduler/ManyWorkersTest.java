@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.storage.Concurrently;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.Test;
@@ -74,7 +74,7 @@ class ManyWorkersTest {
         for (int block = 0; block < 8; block++) {
             mergeBytes += world.storedBytes(world.block(10L * block + 1)) / 2;
         }
-        world.room = new Disk.Room(1L << 40, (2L << 30) + mergeBytes * 5 / 4);
+        world.room = new DiskCapacity.Room(1L << 40, (2L << 30) + mergeBytes * 5 / 4);
         Simulation.Server server = world.new Server("a");
         server.turn();
 

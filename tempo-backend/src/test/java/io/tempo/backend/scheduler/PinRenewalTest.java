@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
@@ -48,7 +48,7 @@ final class PinRenewalTest {
                 .redactions()
                 .submit(
                         TENANT,
-                        new TraceSelector(List.of(new TraceId(0, 1)), null, null, null, true),
+                        new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null, true),
                         false,
                         "test");
         run(Duration.ofSeconds(1));

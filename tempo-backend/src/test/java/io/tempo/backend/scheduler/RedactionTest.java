@@ -9,12 +9,12 @@ import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
-import io.tempo.backend.job.TraceSelector;
-import io.tempo.backend.redaction.Instances;
-import io.tempo.backend.redaction.Instances.Instance;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
+import io.tempo.backend.redaction.ReplicaSnapshot;
+import io.tempo.backend.redaction.ReplicaSnapshot.Instance;
 import io.tempo.backend.redaction.TooManyRedactionsException;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.block.BlockMeta;
@@ -96,7 +96,7 @@ class RedactionTest {
     void aQueryFindsTheTracesToo() throws IOException {
         simulation.block(1, 11);
         Simulation.Server server = ready();
-        TraceSelector query = query("{ span:id = \"000000000000000b\" }");
+        RedactionSelector query = query("{ span:id = \"000000000000000b\" }");
 
         Redaction count = submit(server, query, true);
         run(server);
@@ -185,7 +185,7 @@ class RedactionTest {
 
         submit(
                 server,
-                new TraceSelector(both, null, time.minusSeconds(5), time.plusSeconds(5)),
+                new RedactionSelector(both, null, time.minusSeconds(5), time.plusSeconds(5)),
                 false);
         run(server);
         run(server);
@@ -244,7 +244,10 @@ class RedactionTest {
         Simulation.Server first = ready();
         Simulation.Server second = simulation.new Server("second");
         Redaction redaction =
-                submit(first, new TraceSelector(ids(2).traceIds(), null, null, null, keep), false);
+                submit(
+                        first,
+                        new RedactionSelector(ids(2).traceIds(), null, null, null, keep),
+                        false);
         run(first);
         run(first);
         assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
@@ -268,7 +271,10 @@ class RedactionTest {
         simulation.putBack(backup);
         Simulation.Server first = ready();
         Redaction redaction =
-                submit(first, new TraceSelector(ids(2).traceIds(), null, null, null, true), false);
+                submit(
+                        first,
+                        new RedactionSelector(ids(2).traceIds(), null, null, null, true),
+                        false);
         run(first);
         run(first);
         assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
@@ -499,7 +505,7 @@ class RedactionTest {
     @Test
     void itSaysThatItWaitsForTemposScheduler() throws IOException {
         simulation.block(11);
-        simulation.objects.put(TempoScheduler.STATE, new byte[0]);
+        simulation.objects.put(ForeignSchedulerDetector.STATE, new byte[0]);
         Simulation.Server server = ready();
 
         Redaction redaction = submit(server, ids(2), false);
@@ -642,9 +648,9 @@ class RedactionTest {
         }
 
         @Override
-        public Optional<Instances> instances() {
+        public Optional<ReplicaSnapshot> instances() {
             List<Instance> others = members.stream().filter(m -> !m.equals(self)).toList();
-            return Optional.of(new Instances(Optional.of(self), others, true));
+            return Optional.of(new ReplicaSnapshot(Optional.of(self), others, true));
         }
 
         @Override
@@ -926,17 +932,17 @@ class RedactionTest {
         return server;
     }
 
-    private static TraceSelector query(String query) {
-        return new TraceSelector(List.of(), query, null, null);
+    private static RedactionSelector query(String query) {
+        return new RedactionSelector(List.of(), query, null, null);
     }
 
-    private static TraceSelector ids(long... ids) {
-        return new TraceSelector(
+    private static RedactionSelector ids(long... ids) {
+        return new RedactionSelector(
                 Arrays.stream(ids).mapToObj(id -> new TraceId(0, id)).toList(), null, null, null);
     }
 
-    private static Redaction submit(Simulation.Server server, TraceSelector traces, boolean dryRun)
-            throws IOException {
+    private static Redaction submit(
+            Simulation.Server server, RedactionSelector traces, boolean dryRun) throws IOException {
         return server.scheduler.redactions().submit(TENANT, traces, dryRun, "test");
     }
 

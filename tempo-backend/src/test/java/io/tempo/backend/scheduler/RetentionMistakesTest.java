@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.server.Server;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockFiles;
@@ -226,7 +226,7 @@ class RetentionMistakesTest {
     @Test
     void noTraceIsDroppedFromABlockDuringTheDelay() throws IOException {
         storeBlocks();
-        var rule = new Limits.TraceRetention("{ span:id = \"000000000000000b\" }", DAY);
+        var rule = new OverrideLimits.TraceRetention("{ span:id = \"000000000000000b\" }", DAY);
         restart(
                 Simulation.keep(
                         new RetentionPolicy(Duration.ZERO, "key", List.of(rule), 0, false)));
@@ -241,8 +241,9 @@ class RetentionMistakesTest {
         storeBlocks();
         world.block(world.clock.instant().minus(DAY.multipliedBy(40)), 31, 41);
         restart(TYPO);
-        TraceSelector traces =
-                new TraceSelector(List.of(new TraceId(0, 2), new TraceId(0, 4)), null, null, null);
+        RedactionSelector traces =
+                new RedactionSelector(
+                        List.of(new TraceId(0, 2), new TraceId(0, 4)), null, null, null);
         server.scheduler.redactions().submit(TENANT, traces, false, "test");
         run(12);
         assertThat(server.scheduler.redactions().of(TENANT).getFirst().state())
@@ -308,7 +309,7 @@ class RetentionMistakesTest {
         world.pass(HOUR);
         world.block(1);
         world.pass(DAY.multipliedBy(20));
-        world.objects.put(TempoScheduler.STATE, new byte[0]);
+        world.objects.put(ForeignSchedulerDetector.STATE, new byte[0]);
         world.pass(Duration.ofMinutes(11));
         world.block(11);
         run(1);

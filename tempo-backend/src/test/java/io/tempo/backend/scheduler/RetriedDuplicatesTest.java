@@ -24,12 +24,12 @@ import java.util.UUID;
 /** A block that replicas have marked is compared with its neighbours once all of them exist. */
 final class RetriedDuplicatesTest {
     private SchedulerKit kit;
-    private Deduplication deduplication;
+    private DeduplicationPlanner deduplication;
 
     @BeforeEach
     void start() throws IOException {
         kit = new SchedulerKit();
-        deduplication = new Deduplication(kit.context());
+        deduplication = new DeduplicationPlanner(kit.context());
     }
 
     /** Publishes a block of received spans, which the next poll finds. */

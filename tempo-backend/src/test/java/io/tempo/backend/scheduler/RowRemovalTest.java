@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.server.Server;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.facts.StoredFacts;
 import io.tempo.core.facts.TraceFacts;
@@ -49,7 +49,8 @@ final class RowRemovalTest {
 
     @Test
     void aRedactionIsDoneOnlyWhenNoIndexHasItsRow() throws IOException {
-        TraceSelector first = new TraceSelector(List.of(new TraceId(0, 1)), null, null, null);
+        RedactionSelector first =
+                new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null);
         server.scheduler.redactions().submit(TENANT, first, false, "test");
         for (int step = 0;
                 server.scheduler.redactions().of(TENANT).getFirst().state() != Redaction.State.DONE;

@@ -8,10 +8,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.scheduler.state.BlockFailure;
-import io.tempo.backend.scheduler.state.Commit;
+import io.tempo.backend.scheduler.state.PendingJobCommit;
 import io.tempo.backend.scheduler.state.RetentionState;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerState;
@@ -37,9 +37,10 @@ class SchedulerStateJsonTest {
     @Test
     void whatIsWrittenIsReadAndOtherFieldsStay() throws IOException {
         RunningJob job = job(1);
-        TraceSelector ids =
-                new TraceSelector(List.of(new TraceId(1, 2), new TraceId(0, 3)), null, NOW, null);
-        TraceSelector query = new TraceSelector(List.of(), "{ name = \"a\" }", null, NOW);
+        RedactionSelector ids =
+                new RedactionSelector(
+                        List.of(new TraceId(1, 2), new TraceId(0, 3)), null, NOW, null);
+        RedactionSelector query = new RedactionSelector(List.of(), "{ name = \"a\" }", null, NOW);
         Redaction byIds = Redaction.of(TENANT, ids, false, NOW);
         SchedulerState state =
                 new SchedulerState(
@@ -60,8 +61,9 @@ class SchedulerStateJsonTest {
                                 2),
                         List.of(job),
                         List.of(
-                                new Commit(job(2), Metas.meta(id(3), "vParquet5", NOW, 1, 2, 3)),
-                                new Commit(job(4), null)),
+                                new PendingJobCommit(
+                                        job(2), Metas.meta(id(3), "vParquet5", NOW, 1, 2, 3)),
+                                new PendingJobCommit(job(4), null)),
                         List.of(BlockFailure.after(null, TENANT, id(5), NOW, "\"torn\"\n")),
                         List.of(
                                 byIds,

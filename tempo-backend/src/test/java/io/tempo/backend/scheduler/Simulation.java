@@ -35,8 +35,8 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.search.TraceHeadline;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.search.TraceSummaryLine;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockList;
@@ -44,7 +44,7 @@ import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
@@ -84,8 +84,8 @@ final class Simulation {
     boolean tiered;
 
     RecentSpans recent;
-    Disk.Room room = new Disk.Room(1L << 40, 1L << 40);
-    Disk disk = () -> room;
+    DiskCapacity.Room room = new DiskCapacity.Room(1L << 40, 1L << 40);
+    DiskCapacity disk = () -> room;
     int manyBlocks = SchedulerSettings.MANY_BLOCKS;
     private Duration passed = Duration.ZERO;
     private int blocks;
@@ -172,7 +172,7 @@ final class Simulation {
 
         /** The reasons of failing work, as the cluster status gets them. */
         List<String> failures() {
-            return Outcomes.failingTasks(metrics).stream()
+            return OutcomeCounter.failingTasks(metrics).stream()
                     .map(task -> task.counts().reason())
                     .toList();
         }
@@ -244,7 +244,7 @@ final class Simulation {
     Pin pin(long... spans) throws IOException {
         TraceId trace = new TraceId(0, spans[0] / 10 + 1);
         ObjectNode description =
-                TraceHeadline.of(trace, otlp(spans))
+                TraceSummaryLine.of(trace, otlp(spans))
                         .put("pinnedUnixMs", clock.millis())
                         .put("note", "INC-1")
                         .put("pinnedBy", "ada");

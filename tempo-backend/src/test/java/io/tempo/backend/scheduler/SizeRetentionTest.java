@@ -8,7 +8,7 @@ import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.ObjectInfo;
 
 import org.junit.jupiter.api.Test;
@@ -100,7 +100,7 @@ class SizeRetentionTest {
     @Test
     void aFullDiskTakesBackWhatMergesLeftAndThenTheOldestBlocks() throws IOException {
         Simulation small = onSmallDisk(true);
-        small.room = new Disk.Room(DISK_BYTES, DISK_BYTES);
+        small.room = new DiskCapacity.Room(DISK_BYTES, DISK_BYTES);
         Simulation.Server server = small.new Server("a");
         BlockMeta input = small.block(6);
         server.turn();
@@ -108,7 +108,7 @@ class SizeRetentionTest {
         String folder = "tenant/" + input.blockId() + "/";
         small.pass(Duration.ofMinutes(1));
         long[] capacity = {used(small) + 32_000};
-        small.disk = () -> new Disk.Room(DISK_BYTES, capacity[0] - used(small));
+        small.disk = () -> new DiskCapacity.Room(DISK_BYTES, capacity[0] - used(small));
         server.scheduler.watchDisk();
         assertThat(small.objects.list(folder)).isNotEmpty();
 
@@ -140,7 +140,7 @@ class SizeRetentionTest {
         }
         Simulation.Server server = small.new Server("a");
         server.turn();
-        small.room = new Disk.Room(DISK_BYTES, 1000);
+        small.room = new DiskCapacity.Room(DISK_BYTES, 1000);
         for (int i = 0; i < 9; i++) {
             server.scheduler.watchDisk();
             small.pass(Duration.ofMinutes(1));
@@ -148,7 +148,7 @@ class SizeRetentionTest {
         assertThat(small.live()).hasSize(7);
 
         long capacity = used(small) + 16_000; // the snapshot is gone
-        small.disk = () -> new Disk.Room(DISK_BYTES, capacity - used(small));
+        small.disk = () -> new DiskCapacity.Room(DISK_BYTES, capacity - used(small));
         server.scheduler.watchDisk();
         assertThat(small.live()).hasSize(5);
     }
@@ -176,7 +176,7 @@ class SizeRetentionTest {
         Simulation small = onSmallDisk(false);
         Simulation.Server server = small.new Server("a");
         server.turn();
-        small.room = new Disk.Room(DISK_BYTES, 0);
+        small.room = new DiskCapacity.Room(DISK_BYTES, 0);
         server.scheduler.watchDisk();
 
         assertThat(small.spans()).containsExactly(1L, 2L, 3L, 4L, 5L);
@@ -188,10 +188,10 @@ class SizeRetentionTest {
         world.block(2);
         Simulation.Server server = world.new Server("a");
         server.turn();
-        world.room = new Disk.Room(100 * GB, 2 * GB);
+        world.room = new DiskCapacity.Room(100 * GB, 2 * GB);
         assertThat(server.workAll()).isZero();
 
-        world.room = new Disk.Room(100 * GB, 3 * GB);
+        world.room = new DiskCapacity.Room(100 * GB, 3 * GB);
         world.pass(HOUR);
         assertThat(server.workAll()).isEqualTo(1);
     }

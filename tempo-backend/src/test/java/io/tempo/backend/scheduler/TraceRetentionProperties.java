@@ -7,7 +7,7 @@ import com.linecorp.armeria.server.Server;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -172,7 +172,7 @@ class UndeletableBlocksTest {
         world.objects.put(key(newest, "bloom-1"), new byte[1 << 20]);
         server.poller.poll();
         long capacity = usedBytes();
-        world.disk = () -> new Disk.Room(1 << 20, capacity - usedBytes());
+        world.disk = () -> new DiskCapacity.Room(1 << 20, capacity - usedBytes());
 
         server.scheduler.watchDisk();
 

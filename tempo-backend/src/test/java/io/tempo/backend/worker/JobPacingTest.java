@@ -94,7 +94,10 @@ class JobPacingTest {
             try (JobPacing.Pace pace = pacing.begin(1L << 40, false)) {
                 pace.run();
             }
-            late = late.plus(work).plus(LowPriority.STEP.multipliedBy(pauses)).minus(interval);
+            late =
+                    late.plus(work)
+                            .plus(LowPriorityThrottle.STEP.multipliedBy(pauses))
+                            .minus(interval);
             assertThat(late).isLessThanOrEqualTo(Duration.ofMinutes(2));
             if (late.isNegative()) {
                 pacing.wasIdle(late.negated());

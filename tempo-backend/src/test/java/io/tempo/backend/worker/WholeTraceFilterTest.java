@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.backend.job.ExpiredTraces;
-import io.tempo.backend.job.TraceChoice;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.JobTraceFilter;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
@@ -67,8 +67,8 @@ class WholeTraceFilterTest {
         store.close();
     }
 
-    private static TraceSelector selector(String query) {
-        return new TraceSelector(List.of(), query, null, null);
+    private static RedactionSelector selector(String query) {
+        return new RedactionSelector(List.of(), query, null, null);
     }
 
     private List<TraceId> search(String query, long maxBytes) throws IOException {
@@ -79,7 +79,7 @@ class WholeTraceFilterTest {
         return chosen(new ExpiredTraces(List.of(new ExpiredTraces.Rule(query, false)), true), 1);
     }
 
-    private List<TraceId> chosen(TraceChoice traces, long maxBytes) throws IOException {
+    private List<TraceId> chosen(JobTraceFilter traces, long maxBytes) throws IOException {
         TraceTable part = store.open(blocks.getFirst()).table(0);
         return WholeTraceFilter.of(
                         traces,

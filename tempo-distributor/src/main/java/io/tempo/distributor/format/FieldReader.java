@@ -6,7 +6,7 @@ import io.tempo.core.server.RequestException;
 import java.util.concurrent.TimeUnit;
 
 /** The common part of the readers of Thrift, protobuf and JSON: errors, and the size of a span. */
-abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFields {
+abstract sealed class FieldReader permits ThriftFieldReader, ProtobufFieldReader, JsonFieldReader {
 
     /**
      * A span is held as objects until it is complete, and an empty field of two bytes becomes an

@@ -17,11 +17,11 @@ import java.util.Map;
  */
 final class JaegerJson {
 
-    private final JsonFields in;
+    private final JsonFieldReader in;
     private final OtlpAssembler out;
     private final Map<String, OtlpAssembler.Group> processes = new HashMap<>();
 
-    JaegerJson(JsonFields in, OtlpAssembler out) {
+    JaegerJson(JsonFieldReader in, OtlpAssembler out) {
         this.in = in;
         this.out = out;
     }
@@ -105,13 +105,13 @@ final class JaegerJson {
     private AnyValue value(JsonNode tag) {
         JsonNode value = tag.path("value");
         return switch (in.text(tag, "type")) {
-            case "string" -> Tags.value(JsonFields.asText(value));
+            case "string" -> Tags.value(JsonFieldReader.asText(value));
             case "bool" -> Tags.value(value.asBoolean());
             // Integers that JavaScript cannot hold are saved as strings.
             case "int64" -> Tags.value(in.number(tag, "value"));
             case "float64" -> Tags.value(value.asDouble());
             case "binary" -> binary(value);
-            default -> JsonFields.attribute(value);
+            default -> JsonFieldReader.attribute(value);
         };
     }
 
@@ -120,7 +120,7 @@ final class JaegerJson {
         try {
             byte[] bytes = value.binaryValue();
             return bytes == null
-                    ? JsonFields.attribute(value)
+                    ? JsonFieldReader.attribute(value)
                     : Tags.value(ByteString.copyFrom(bytes));
         } catch (IOException notBase64) {
             return Tags.value(value.asText());

@@ -21,10 +21,10 @@ public enum JaegerProtobuf implements SpanDecoder {
     @Override
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
         if (this == SPAN) {
-            span(new ProtobufFields(FORMAT, "Span", body, length), out.group(), out);
+            span(new ProtobufFieldReader(FORMAT, "Span", body, length), out.group(), out);
             return;
         }
-        ProtobufFields in = new ProtobufFields(FORMAT, "PostSpansRequest", body, length);
+        ProtobufFieldReader in = new ProtobufFieldReader(FORMAT, "PostSpansRequest", body, length);
         while (in.next()) {
             if (in.field() == 1) {
                 batch(in, out);
@@ -34,7 +34,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         }
     }
 
-    private static void batch(ProtobufFields in, OtlpAssembler out) throws RequestException {
+    private static void batch(ProtobufFieldReader in, OtlpAssembler out) throws RequestException {
         OtlpAssembler.Group process = out.group();
         in.enter("Batch");
         while (in.next()) {
@@ -49,7 +49,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         }
     }
 
-    private static Tags process(ProtobufFields in) throws RequestException {
+    private static Tags process(ProtobufFieldReader in) throws RequestException {
         String service = "";
         Tags tags = new Tags();
         in.enter("Process");
@@ -63,7 +63,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         return JaegerSpan.resource(service, tags);
     }
 
-    private static void span(ProtobufFields in, OtlpAssembler.Group ofBatch, OtlpAssembler out)
+    private static void span(ProtobufFieldReader in, OtlpAssembler.Group ofBatch, OtlpAssembler out)
             throws RequestException {
         JaegerSpan jaeger = new JaegerSpan();
         OtlpAssembler.Group process = ofBatch;
@@ -89,7 +89,7 @@ public enum JaegerProtobuf implements SpanDecoder {
     }
 
     /** Go clients send an unset time as the year 1, which callers clamp to 0. */
-    private static long nanos(ProtobufFields in, String type) throws RequestException {
+    private static long nanos(ProtobufFieldReader in, String type) throws RequestException {
         long seconds = 0;
         int nanos = 0;
         in.enter(type);
@@ -103,7 +103,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         return TimeUnit.SECONDS.toNanos(seconds) + nanos;
     }
 
-    private static JaegerSpan.Reference reference(ProtobufFields in) throws RequestException {
+    private static JaegerSpan.Reference reference(ProtobufFieldReader in) throws RequestException {
         ByteString trace = ByteString.EMPTY;
         ByteString span = ByteString.EMPTY;
         long type = 0;
@@ -119,7 +119,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         return new JaegerSpan.Reference(trace, span, type == 0);
     }
 
-    private static void log(ProtobufFields in, JaegerSpan span) throws RequestException {
+    private static void log(ProtobufFieldReader in, JaegerSpan span) throws RequestException {
         long time = 0;
         Tags fields = new Tags();
         in.enter("Log");
@@ -133,7 +133,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         span.log(time, fields);
     }
 
-    private static void tag(ProtobufFields in, Tags tags) throws RequestException {
+    private static void tag(ProtobufFieldReader in, Tags tags) throws RequestException {
         String key = "";
         int type = 0;
         String text = "";

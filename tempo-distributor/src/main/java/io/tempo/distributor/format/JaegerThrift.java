@@ -20,7 +20,8 @@ public enum JaegerThrift implements SpanDecoder {
 
     @Override
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
-        ThriftFields in = new ThriftFields("Jaeger Thrift", body, length, this == COMPACT_DATAGRAM);
+        ThriftFieldReader in =
+                new ThriftFieldReader("Jaeger Thrift", body, length, this == COMPACT_DATAGRAM);
         if (this == BATCH) {
             batch(in, out);
         } else {
@@ -29,7 +30,7 @@ public enum JaegerThrift implements SpanDecoder {
         in.end();
     }
 
-    private static void emitBatch(ThriftFields in, OtlpAssembler out) throws RequestException {
+    private static void emitBatch(ThriftFieldReader in, OtlpAssembler out) throws RequestException {
         String method = in.call();
         if (!method.equals("emitBatch")) {
             throw in.malformed(
@@ -45,7 +46,7 @@ public enum JaegerThrift implements SpanDecoder {
         }
     }
 
-    private static void batch(ThriftFields in, OtlpAssembler out) throws RequestException {
+    private static void batch(ThriftFieldReader in, OtlpAssembler out) throws RequestException {
         OtlpAssembler.Group process = out.group();
         in.enter("Batch", 1, 2);
         while (in.next()) {
@@ -64,7 +65,7 @@ public enum JaegerThrift implements SpanDecoder {
         }
     }
 
-    private static Tags process(ThriftFields in) throws RequestException {
+    private static Tags process(ThriftFieldReader in) throws RequestException {
         String service = "";
         Tags tags = new Tags();
         in.enter("Process", 1);
@@ -78,7 +79,7 @@ public enum JaegerThrift implements SpanDecoder {
         return JaegerSpan.resource(service, tags);
     }
 
-    private static JaegerSpan span(ThriftFields in) throws RequestException {
+    private static JaegerSpan span(ThriftFieldReader in) throws RequestException {
         JaegerSpan jaeger = new JaegerSpan();
         long low = 0;
         long high = 0;
@@ -114,7 +115,7 @@ public enum JaegerThrift implements SpanDecoder {
         return jaeger;
     }
 
-    private static JaegerSpan.Reference reference(ThriftFields in) throws RequestException {
+    private static JaegerSpan.Reference reference(ThriftFieldReader in) throws RequestException {
         int type = 0;
         long low = 0;
         long high = 0;
@@ -132,7 +133,7 @@ public enum JaegerThrift implements SpanDecoder {
         return new JaegerSpan.Reference(OtlpIds.trace(high, low), OtlpIds.span(span), type == 0);
     }
 
-    private static void log(ThriftFields in, JaegerSpan span) throws RequestException {
+    private static void log(ThriftFieldReader in, JaegerSpan span) throws RequestException {
         long time = 0;
         Tags fields = new Tags();
         in.enter("Log", 1, 2);
@@ -146,7 +147,7 @@ public enum JaegerThrift implements SpanDecoder {
         span.log(time, fields);
     }
 
-    private static void tags(ThriftFields in, Tags tags) throws RequestException {
+    private static void tags(ThriftFieldReader in, Tags tags) throws RequestException {
         for (int n = in.list(); n > 0; n--) {
             String key = "";
             int type = 0;

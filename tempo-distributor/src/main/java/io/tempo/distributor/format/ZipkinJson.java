@@ -26,8 +26,8 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
     @Override
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
         try {
-            JsonFields in =
-                    new JsonFields("Zipkin JSON", new ByteArrayInputStream(body, 0, length));
+            JsonFieldReader in =
+                    new JsonFieldReader("Zipkin JSON", new ByteArrayInputStream(body, 0, length));
             try {
                 in.next();
                 in.expect(JsonToken.START_ARRAY, "a list of spans");
@@ -45,13 +45,13 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                 throw in.malformed(e);
             }
         } catch (CharConversionException e) {
-            throw JsonFields.notText("Zipkin JSON");
+            throw JsonFieldReader.notText("Zipkin JSON");
         } catch (IOException e) {
             throw new UncheckedIOException("reading from an array failed", e);
         }
     }
 
-    void span(JsonFields in, JsonNode json, OtlpAssembler out) throws RequestException {
+    void span(JsonFieldReader in, JsonNode json, OtlpAssembler out) throws RequestException {
         boolean onlyInV1 =
                 json.has("binaryAnnotations") || json.path("annotations").path(0).has("endpoint");
         boolean onlyInV2 = json.has("localEndpoint") || json.has("tags") || json.has("kind");
@@ -68,14 +68,14 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
         }
     }
 
-    private static void idsAndName(JsonFields in, JsonNode json, Span.Builder span) {
+    private static void idsAndName(JsonFieldReader in, JsonNode json, Span.Builder span) {
         span.setTraceId(in.id(json, "traceId", OtlpIds.TRACE_BYTES))
                 .setSpanId(in.id(json, "id", OtlpIds.SPAN_BYTES))
                 .setParentSpanId(in.id(json, "parentId", OtlpIds.SPAN_BYTES))
                 .setName(in.text(json, "name"));
     }
 
-    private static ZipkinV2Span v2(JsonFields in, JsonNode json) {
+    private static ZipkinV2Span v2(JsonFieldReader in, JsonNode json) {
         ZipkinV2Span zipkin = new ZipkinV2Span();
         idsAndName(in, json, zipkin.span);
         zipkin.span.setKind(
@@ -98,12 +98,12 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                             in.text(annotation, "value")));
         }
         for (Map.Entry<String, JsonNode> tag : in.object(json, "tags").properties()) {
-            zipkin.tags.put(tag.getKey(), JsonFields.asText(tag.getValue()));
+            zipkin.tags.put(tag.getKey(), JsonFieldReader.asText(tag.getValue()));
         }
         return zipkin;
     }
 
-    private ZipkinV1Span v1(JsonFields in, JsonNode json) {
+    private ZipkinV1Span v1(JsonFieldReader in, JsonNode json) {
         ZipkinV1Span zipkin = new ZipkinV1Span();
         idsAndName(in, json, zipkin.span);
         zipkin.startNanos = in.nanos(in.number(json, "timestamp"));
@@ -120,13 +120,14 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                     new ZipkinV1Span.BinaryAnnotation(
                             in.text(annotation, "key"),
                             ZipkinTags.value(
-                                    JsonFields.asText(annotation.path("value")), parseStringTags),
+                                    JsonFieldReader.asText(annotation.path("value")),
+                                    parseStringTags),
                             endpoint(in, annotation, "endpoint")));
         }
         return zipkin;
     }
 
-    private static ZipkinEndpoint endpoint(JsonFields in, JsonNode owner, String name) {
+    private static ZipkinEndpoint endpoint(JsonFieldReader in, JsonNode owner, String name) {
         JsonNode json = in.object(owner, name);
         return new ZipkinEndpoint(
                 in.text(json, "serviceName"),

@@ -12,7 +12,8 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
 
     @Override
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
-        ProtobufFields in = new ProtobufFields("Zipkin protobuf", "ListOfSpans", body, length);
+        ProtobufFieldReader in =
+                new ProtobufFieldReader("Zipkin protobuf", "ListOfSpans", body, length);
         while (in.next()) {
             if (in.field() == 1) {
                 ZipkinV2Span span = span(in);
@@ -25,7 +26,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         }
     }
 
-    private static ZipkinV2Span span(ProtobufFields in) throws RequestException {
+    private static ZipkinV2Span span(ProtobufFieldReader in) throws RequestException {
         ZipkinV2Span zipkin = new ZipkinV2Span();
         in.beginSpan();
         in.enter("Span");
@@ -59,7 +60,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         };
     }
 
-    private static ZipkinEndpoint endpoint(ProtobufFields in) throws RequestException {
+    private static ZipkinEndpoint endpoint(ProtobufFieldReader in) throws RequestException {
         String service = "";
         String ipv4 = "";
         String ipv6 = "";
@@ -77,7 +78,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         return new ZipkinEndpoint(service, ipv4, ipv6, port);
     }
 
-    private static Span.Event.Builder annotation(ProtobufFields in) throws RequestException {
+    private static Span.Event.Builder annotation(ProtobufFieldReader in) throws RequestException {
         long time = 0;
         String value = "";
         in.enter("Annotation");
@@ -91,7 +92,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         return ZipkinTags.event(time, value);
     }
 
-    private static void tag(ProtobufFields in, ZipkinV2Span zipkin) throws RequestException {
+    private static void tag(ProtobufFieldReader in, ZipkinV2Span zipkin) throws RequestException {
         String key = "";
         String value = "";
         in.enter("TagsEntry");

@@ -144,7 +144,7 @@ final class ZipkinTags {
         try {
             JsonNode json = EMBEDDED_JSON.readTree(text.substring(0, bar));
             Tags tags = new Tags();
-            json.forEachEntry((key, value) -> tags.put(key, JsonFields.attribute(value)));
+            json.forEachEntry((key, value) -> tags.put(key, JsonFieldReader.attribute(value)));
             return Optional.of(new Attributes(tags.toOtlp(), dropped));
         } catch (JsonProcessingException ordinaryText) {
             return Optional.empty();

@@ -17,7 +17,7 @@ public final class ZipkinThrift implements SpanDecoder {
 
     @Override
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
-        ThriftFields in = new ThriftFields("Zipkin Thrift", body, length, false);
+        ThriftFieldReader in = new ThriftFieldReader("Zipkin Thrift", body, length, false);
         for (int n = in.list(); n > 0; n--) {
             ZipkinV1Span span = span(in);
             if (in.endSpan(out)) {
@@ -27,7 +27,7 @@ public final class ZipkinThrift implements SpanDecoder {
         in.end();
     }
 
-    private static ZipkinV1Span span(ThriftFields in) throws RequestException {
+    private static ZipkinV1Span span(ThriftFieldReader in) throws RequestException {
         ZipkinV1Span zipkin = new ZipkinV1Span();
         long low = 0;
         long high = 0;
@@ -59,7 +59,8 @@ public final class ZipkinThrift implements SpanDecoder {
         return zipkin;
     }
 
-    private static ZipkinV1Span.Annotation annotation(ThriftFields in) throws RequestException {
+    private static ZipkinV1Span.Annotation annotation(ThriftFieldReader in)
+            throws RequestException {
         long time = 0;
         String value = "";
         ZipkinEndpoint host = ZipkinEndpoint.NONE;
@@ -75,7 +76,7 @@ public final class ZipkinThrift implements SpanDecoder {
         return new ZipkinV1Span.Annotation(time, value, host);
     }
 
-    private static ZipkinV1Span.BinaryAnnotation binaryAnnotation(ThriftFields in)
+    private static ZipkinV1Span.BinaryAnnotation binaryAnnotation(ThriftFieldReader in)
             throws RequestException {
         String key = "";
         ByteString value = ByteString.EMPTY;
@@ -114,7 +115,7 @@ public final class ZipkinThrift implements SpanDecoder {
         return Tags.value(Base64.getEncoder().encodeToString(value.toByteArray()));
     }
 
-    private static ZipkinEndpoint endpoint(ThriftFields in) throws RequestException {
+    private static ZipkinEndpoint endpoint(ThriftFieldReader in) throws RequestException {
         int ipv4 = 0;
         int port = 0;
         String service = "";

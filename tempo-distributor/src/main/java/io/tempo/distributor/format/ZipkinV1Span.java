@@ -5,7 +5,7 @@ import io.opentelemetry.proto.common.v1.InstrumentationScope;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.server.RequestException;
 
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class ZipkinV1Span {
         if (server != null
                 && (sides.containsKey(SpanKind.SPAN_KIND_CLIENT)
                         || (startNanos == 0 && !span.getParentSpanId().isEmpty()))) {
-            server.otlp.setFlags(SpanFields.SHARED_ID_FLAG);
+            server.otlp.setFlags(SpanFieldReader.SHARED_ID_FLAG);
         }
         for (Side side : sides.values()) {
             side.addTo(out);

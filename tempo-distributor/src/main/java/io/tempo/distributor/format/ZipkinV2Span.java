@@ -3,7 +3,7 @@ package io.tempo.distributor.format;
 import io.opentelemetry.proto.common.v1.InstrumentationScope;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.server.RequestException;
 
 import java.util.LinkedHashMap;
@@ -39,7 +39,7 @@ final class ZipkinV2Span {
             span.setKind(Span.SpanKind.SPAN_KIND_INTERNAL);
         }
         if (isShared && span.getKind() == Span.SpanKind.SPAN_KIND_SERVER) {
-            span.setFlags(SpanFields.SHARED_ID_FLAG);
+            span.setFlags(SpanFieldReader.SHARED_ID_FLAG);
         }
         span.setStartTimeUnixNano(startNanos).setEndTimeUnixNano(startNanos + durationNanos);
         span.setStatus(status()).setTraceState(take("w3c.tracestate"));

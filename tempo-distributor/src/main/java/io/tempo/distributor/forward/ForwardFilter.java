@@ -18,8 +18,8 @@ import java.util.function.Predicate;
 /** Removes the spans and span events that match any of a forwarder's conditions. Thread-safe. */
 final class ForwardFilter {
 
-    private final List<Predicate<OttlItem>> spans;
-    private final List<Predicate<OttlItem>> events;
+    private final List<Predicate<OttlContext>> spans;
+    private final List<Predicate<OttlContext>> events;
 
     /**
      * @param key of the configuration, for errors
@@ -30,9 +30,9 @@ final class ForwardFilter {
         events = parse(key + ".spanevent", config.spanevent(), true);
     }
 
-    private static List<Predicate<OttlItem>> parse(String key, List<String> texts, boolean ofEvents)
-            throws IOException {
-        List<Predicate<OttlItem>> conditions = new ArrayList<>();
+    private static List<Predicate<OttlContext>> parse(
+            String key, List<String> texts, boolean ofEvents) throws IOException {
+        List<Predicate<OttlContext>> conditions = new ArrayList<>();
         for (String text : texts) {
             try {
                 conditions.add(OttlParser.parse(text, ofEvents));
@@ -67,7 +67,8 @@ final class ForwardFilter {
     private ScopeSpans.Builder filter(ResourceSpans resource, ScopeSpans scope) {
         ScopeSpans.Builder kept = scope.toBuilder().clearSpans();
         for (Span span : scope.getSpansList()) {
-            OttlItem item = new OttlItem(resource.getResource(), scope.getScope(), span, null);
+            OttlContext item =
+                    new OttlContext(resource.getResource(), scope.getScope(), span, null);
             if (!matches(spans, item)) {
                 kept.addSpansBuilder()
                         .mergeFrom(span)
@@ -81,7 +82,7 @@ final class ForwardFilter {
         return kept;
     }
 
-    private static boolean matches(List<Predicate<OttlItem>> conditions, OttlItem item) {
+    private static boolean matches(List<Predicate<OttlContext>> conditions, OttlContext item) {
         return conditions.stream().anyMatch(condition -> condition.test(item));
     }
 

@@ -2,7 +2,7 @@ package io.tempo.distributor.forward;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.tempo.core.model.GoDuration;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.regex.Regexes;
 
 import java.util.List;
@@ -40,13 +40,13 @@ final class OttlParser {
             List.of("resource.", "scope.", "span.", "spanevent.");
 
     /** An expression; conditions yield Boolean. */
-    private record Value(Function<OttlItem, Object> at, boolean isCondition) {
+    private record Value(Function<OttlContext, Object> at, boolean isCondition) {
 
         static Value constant(Object value) {
             return new Value(item -> value, value instanceof Boolean);
         }
 
-        static Value condition(Predicate<OttlItem> test) {
+        static Value condition(Predicate<OttlContext> test) {
             return new Value(test::test, true);
         }
     }
@@ -69,9 +69,9 @@ final class OttlParser {
      * @param ofEvents whether paths without a context are those of a span event, or of a span
      * @throws IllegalArgumentException with the column, and what was expected there
      */
-    static Predicate<OttlItem> parse(String text, boolean ofEvents) {
+    static Predicate<OttlContext> parse(String text, boolean ofEvents) {
         OttlParser parser = new OttlParser(text, ofEvents);
-        Predicate<OttlItem> condition = parser.test(parser.or());
+        Predicate<OttlContext> condition = parser.test(parser.or());
         if (!parser.token.isEmpty()) {
             throw parser.expected("and, or, or the end");
         }
@@ -109,7 +109,7 @@ final class OttlParser {
                                 .formatted(what, tokens.start(1) + 1, token));
     }
 
-    private Predicate<OttlItem> test(Value value) {
+    private Predicate<OttlContext> test(Value value) {
         if (!value.isCondition) {
             throw expected("a comparison");
         }
@@ -119,7 +119,7 @@ final class OttlParser {
     private Value or() {
         Value value = and();
         while (token.equals("or")) {
-            Predicate<OttlItem> left = test(value);
+            Predicate<OttlContext> left = test(value);
             advance();
             value = Value.condition(left.or(test(and())));
         }
@@ -129,7 +129,7 @@ final class OttlParser {
     private Value and() {
         Value value = not();
         while (token.equals("and")) {
-            Predicate<OttlItem> left = test(value);
+            Predicate<OttlContext> left = test(value);
             advance();
             value = Value.condition(left.and(test(not())));
         }
@@ -225,7 +225,9 @@ final class OttlParser {
         int column = tokens.start(1) + 1;
         advance();
         int constant =
-                Math.max(SpanFields.KINDS.indexOf(name), SpanFields.STATUS_CODES.indexOf(name));
+                Math.max(
+                        SpanFieldReader.KINDS.indexOf(name),
+                        SpanFieldReader.STATUS_CODES.indexOf(name));
         Value value =
                 switch (name) {
                     case "nil" -> Value.constant(null);
@@ -245,7 +247,7 @@ final class OttlParser {
     private Value function(String name) {
         Value value =
                 switch (name) {
-                    case "IsRootSpan" -> Value.condition(OttlItem::isRoot);
+                    case "IsRootSpan" -> Value.condition(OttlContext::isRoot);
                     case "Duration" -> Value.constant(GoDuration.parse(string()).toNanos());
                     case "HasPrefix" -> onText(prefix -> text -> text.startsWith(prefix));
                     case "HasSuffix" -> onText(suffix -> text -> text.endsWith(suffix));
@@ -285,7 +287,7 @@ final class OttlParser {
         if (CONTEXTS.stream().noneMatch(path::startsWith)) {
             path = (ofEvents ? "spanevent." : "span.") + path;
         }
-        Function<OttlItem, Object> at = OttlItem.path(path, key);
+        Function<OttlContext, Object> at = OttlContext.path(path, key);
         return at == null || (!ofEvents && path.startsWith("spanevent."))
                 ? null
                 : new Value(at, false);

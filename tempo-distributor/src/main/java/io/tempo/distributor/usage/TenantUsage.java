@@ -7,10 +7,10 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
+import io.tempo.core.otlp.AttributePositions;
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.otlp.KeyedAttributes;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -114,7 +114,7 @@ final class TenantUsage {
             rest -= (long) shares[r] * spans[r];
         }
         Map<List<String>, Long> sums = new LinkedHashMap<>();
-        SpanFields fields = new SpanFields(keys);
+        SpanFieldReader fields = new SpanFieldReader(keys);
         fields.begin(batch);
         String[] ofResource = new String[labels.size()];
         for (int s = 0; s < batch.spanCount(); s++) {
@@ -131,7 +131,8 @@ final class TenantUsage {
         return add(sums, maxSeries, nowMillis);
     }
 
-    private void read(KeyedAttributes attributes, Predicate<Dimension> applies, String[] values) {
+    private void read(
+            AttributePositions attributes, Predicate<Dimension> applies, String[] values) {
         for (Dimension dimension : dimensions) {
             if (applies.test(dimension) && attributes.has(dimension.key())) {
                 AttributeValue value = attributes.get(dimension.key());

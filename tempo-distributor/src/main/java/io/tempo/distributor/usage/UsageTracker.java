@@ -7,7 +7,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.tempo.core.config.DistributorConfig;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
@@ -34,7 +34,7 @@ public final class UsageTracker implements SpanSink {
 
     private final SpanSink sink;
     private final DistributorConfig.CostAttribution config;
-    private final Function<TenantId, Limits.CostAttribution> limits;
+    private final Function<TenantId, OverrideLimits.CostAttribution> limits;
     private final MemoryAccount memory;
     private final InstantSource clock;
     private final MeterRegistry metrics;
@@ -49,7 +49,7 @@ public final class UsageTracker implements SpanSink {
     public UsageTracker(
             SpanSink sink,
             DistributorConfig.CostAttribution config,
-            Function<TenantId, Limits.CostAttribution> limits,
+            Function<TenantId, OverrideLimits.CostAttribution> limits,
             MemoryAccount memory,
             InstantSource clock,
             MeterRegistry metrics) {
@@ -64,14 +64,14 @@ public final class UsageTracker implements SpanSink {
     @Override
     public PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
         PushResult result = sink.push(tenant, batch);
-        Limits.CostAttribution own = limits.apply(tenant);
+        OverrideLimits.CostAttribution own = limits.apply(tenant);
         if (!own.dimensions().isEmpty() && batch.spanCount() > 0) {
             count(tenant, own, batch);
         }
         return result;
     }
 
-    private void count(TenantId tenant, Limits.CostAttribution own, SpanBatch batch) {
+    private void count(TenantId tenant, OverrideLimits.CostAttribution own, SpanBatch batch) {
         long now = clock.millis();
         if (Math.abs(now - sweptMillis) >= SWEEP_MILLIS) {
             sweep(now);

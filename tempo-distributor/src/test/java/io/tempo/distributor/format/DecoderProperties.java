@@ -135,13 +135,13 @@ class DecoderProperties {
         for (byte[] file :
                 List.of(
                         protobuf,
-                        TraceFileTest.gzip(protobuf),
-                        TraceFileTest.JAEGER.getBytes(StandardCharsets.UTF_8),
-                        TraceFileTest.GRAFANA.getBytes(StandardCharsets.UTF_8),
+                        TraceFileReaderTest.gzip(protobuf),
+                        TraceFileReaderTest.JAEGER.getBytes(StandardCharsets.UTF_8),
+                        TraceFileReaderTest.GRAFANA.getBytes(StandardCharsets.UTF_8),
                         SpanBytesEncoder.JSON_V1.encodeList(List.of(zipkinSpan(random))))) {
             for (int round = 0; round < ROUNDS; round++) {
                 try {
-                    TraceFile.read(
+                    TraceFileReader.read(
                             new ByteArrayInputStream(damage(file, random)),
                             1 << 20,
                             OtlpAssembler.Memory.UNLIMITED,

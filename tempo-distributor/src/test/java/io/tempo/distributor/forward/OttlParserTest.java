@@ -16,8 +16,8 @@ import java.util.Random;
 
 class OttlParserTest {
 
-    private static final OttlItem SPAN =
-            new OttlItem(
+    private static final OttlContext SPAN =
+            new OttlContext(
                     Resource.newBuilder()
                             .addAttributes(Traces.attribute("service.name", "shop"))
                             .build(),
@@ -55,7 +55,7 @@ class OttlParserTest {
 
     @Test
     void aConditionOnEventsSeesTheirSpan() {
-        OttlItem event = SPAN.with(Span.Event.newBuilder().setName("retry").build());
+        OttlContext event = SPAN.with(Span.Event.newBuilder().setName("retry").build());
         assertThat(
                         OttlParser.parse(
                                         "name == \"retry\" and span.attributes[\"code\"] == 404",

@@ -11,7 +11,7 @@ import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.tempo.core.config.DistributorConfig;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.memory.MemoryAccount;
@@ -30,7 +30,7 @@ final class UsageTrackerTest {
     private static final TenantId SHOP = new TenantId("shop");
 
     private Instant now = Instant.EPOCH;
-    private Limits.CostAttribution limits;
+    private OverrideLimits.CostAttribution limits;
     private boolean refusing;
     private final MemoryAccount memory = new MemoryAccount(2000);
     private final UsageTracker tracker =
@@ -86,7 +86,9 @@ final class UsageTrackerTest {
 
     @Test
     void spansOverrideTheirResourceAndTheSumIsTheRequest() throws Exception {
-        limits = new Limits.CostAttribution(0, Map.of("team.name", "", "span.none", "tenant"));
+        limits =
+                new OverrideLimits.CostAttribution(
+                        0, Map.of("team.name", "", "span.none", "tenant"));
         int bytes = push("a", "a", "", "say \"x\"\n\\");
         String none = "attribute_tenant=\"__missing__\",";
         assertThat(series())
@@ -100,7 +102,7 @@ final class UsageTrackerTest {
 
     @Test
     void cardinalityAndMemoryOverflow() throws Exception {
-        limits = new Limits.CostAttribution(2, Map.of("span.team.name", "t"));
+        limits = new OverrideLimits.CostAttribution(2, Map.of("span.team.name", "t"));
         push("x".repeat(1500));
         assertThat(series()).containsOnlyKeys("t=\"__overflow__\"");
         push("a", "b", "c");
@@ -109,9 +111,9 @@ final class UsageTrackerTest {
 
     @Test
     void seriesEndWithTheirDimensionsOrWhenStale() throws Exception {
-        limits = new Limits.CostAttribution(0, Map.of("team.name", "t"));
+        limits = new OverrideLimits.CostAttribution(0, Map.of("team.name", "t"));
         push("a");
-        limits = new Limits.CostAttribution(0, Map.of("resource.team.name", "r"));
+        limits = new OverrideLimits.CostAttribution(0, Map.of("resource.team.name", "r"));
         long bytes = push("a");
         refusing = true;
         assertThatThrownBy(() -> push("a")).isInstanceOf(IngestBackpressureException.class);

@@ -30,8 +30,8 @@ import java.util.stream.LongStream;
  * Writes the log of one incarnation. Records of all tenants are collected and written together
  * (group commit): at most once an interval, or as soon as an object is full. There is no timer: the
  * callers that wait in {@link #sync} start the writes, so an idle log makes no requests. They also
- * repeat a write that fails or hangs, and give up when the log is {@linkplain LogPacing stalled}.
- * Thread-safe.
+ * repeat a write that fails or hangs, and give up when the log is {@linkplain LogWriteScheduling
+ * stalled}. Thread-safe.
  */
 public final class BucketLog {
     private static final int OBJECT_BYTES = 8 << 20;
@@ -50,7 +50,7 @@ public final class BucketLog {
 
     private final ObjectStore store;
     private final UUID incarnation;
-    private final LogPacing pacing;
+    private final LogWriteScheduling pacing;
     private final Timer writes;
     private final Counter writtenBytes;
     private final Counter failedWrites;
@@ -106,7 +106,8 @@ public final class BucketLog {
     public record Hold(UUID segment, TenantId tenant, long bytes) {}
 
     /** An empty log. */
-    public BucketLog(ObjectStore store, UUID incarnation, LogPacing pacing, MeterRegistry metrics) {
+    public BucketLog(
+            ObjectStore store, UUID incarnation, LogWriteScheduling pacing, MeterRegistry metrics) {
         this.store = store;
         this.incarnation = incarnation;
         this.pacing = pacing;

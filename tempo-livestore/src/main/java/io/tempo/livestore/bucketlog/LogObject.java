@@ -4,7 +4,7 @@ import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  */
 record LogObject(long floor, List<LogRecord> records) {
     private static final int MAGIC = 'T' << 24 | 'L' << 16 | 'B' << 8 | '1';
-    static final String LOGS = Peer.FOLDER + "log/";
+    static final String LOGS = PeerLifecycle.FOLDER + "log/";
     static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
 
     /** The type of a record whose body is a zstd frame of all records of its object. */

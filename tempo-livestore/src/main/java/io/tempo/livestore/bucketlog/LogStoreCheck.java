@@ -1,6 +1,6 @@
 package io.tempo.livestore.bucketlog;
 
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.PreconditionFailedException;
@@ -28,7 +28,7 @@ public final class LogStoreCheck {
     private LogStoreCheck() {}
 
     /**
-     * Writes and deletes a few trial objects in {@link Peer#FOLDER}. Blocks; thread-safe.
+     * Writes and deletes a few trial objects in {@link PeerLifecycle#FOLDER}. Blocks; thread-safe.
      *
      * @throws IOException if the store is unfit, or a request fails
      */
@@ -45,7 +45,7 @@ public final class LogStoreCheck {
 
     /** Checks that exactly one of so many simultaneous writers creates a new object. */
     private static void createOnce(ObjectStore store, int writers) throws IOException {
-        String key = Peer.FOLDER + "trial-" + UUID.randomUUID();
+        String key = PeerLifecycle.FOLDER + "trial-" + UUID.randomUUID();
         List<byte[]> contents =
                 IntStream.range(0, writers).mapToObj(n -> new byte[] {(byte) n}).toList();
         AtomicInteger created = new AtomicInteger();

@@ -6,13 +6,13 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
-import io.tempo.core.ingest.kafka.HeldOffset;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.OldestHeldOffset;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.ReadProgress;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -153,7 +153,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.unreadable =
                 new UnreadableRecords(
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
-        this.repeatedRecords = RepeatedRecords.counter(registry);
+        this.repeatedRecords = DuplicateRecordDetector.counter(registry);
         this.unreadableBatches = dropped(registry, "unreadable_batch");
         this.deletedRecords = dropped(registry, "deleted");
         this.truncatedRecords = dropped(registry, "truncated");
@@ -391,7 +391,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         }
         if (first.isPresent() && !stores.hasFilesOfClosedStores()) {
             long offset = Math.min(first.getAsLong(), partition.store().firstOffset());
-            partition.log().setMetadata(new HeldOffset(offset, settings.member().instance()).encode());
+            partition.log().setMetadata(new OldestHeldOffset(offset, settings.member().instance()).encode());
         }
     }
 

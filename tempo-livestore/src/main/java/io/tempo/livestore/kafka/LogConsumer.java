@@ -1,9 +1,9 @@
 package io.tempo.livestore.kafka;
 
 import io.micrometer.core.instrument.Counter;
-import io.tempo.core.ingest.kafka.HeldOffset;
+import io.tempo.core.ingest.kafka.LogOffsetLookup;
 import io.tempo.core.ingest.kafka.LogPartition;
-import io.tempo.core.ingest.kafka.LogTimes;
+import io.tempo.core.ingest.kafka.OldestHeldOffset;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -162,7 +162,7 @@ final class LogConsumer implements SpanLogListener {
                 new ReplayStart.Window(
                         now.minus(settings.window()).toEpochMilli(),
                         now.minus(HeldSections.LONGEST).toEpochMilli());
-        LogTimes times = due.size() == 1 ? reader.times() : reader.times().prefetch(due.stream().map(one -> one.log().topicPartition()).toList(), window.lookupMillis(settings.size()));
+        LogOffsetLookup times = due.size() == 1 ? reader.times() : reader.times().prefetch(due.stream().map(one -> one.log().topicPartition()).toList(), window.lookupMillis(settings.size()));
         Instant deadline = clock.instant().plus(STARTS);
         for (OwnedPartition partition : due) {
             if (clock.instant().isAfter(deadline)) {
@@ -172,7 +172,7 @@ final class LogConsumer implements SpanLogListener {
         }
     }
 
-    private void findStart(OwnedPartition partition, SpanLogReader reader, LogTimes times, ReplayStart.Window window, long heldBefore) {
+    private void findStart(OwnedPartition partition, SpanLogReader reader, LogOffsetLookup times, ReplayStart.Window window, long heldBefore) {
         TopicPartition which = partition.log().topicPartition();
         long released;
         ReplayStart start;
@@ -194,7 +194,7 @@ final class LogConsumer implements SpanLogListener {
         partition.questions().succeeded();
         LOG.info("Reading {} from offset {}", which, start.offset());
         partition.start(start);
-        HeldOffset held = new HeldOffset(start.aligned() ? start.offset() : released, settings.member().instance());
+        OldestHeldOffset held = new OldestHeldOffset(start.aligned() ? start.offset() : released, settings.member().instance());
         partition.log().setMetadata(held.encode());
         reader.read(partition.log(), new OffsetAndMetadata(start.offset()));
     }

@@ -2,8 +2,8 @@ package io.tempo.livestore.kafka;
 
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
-import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.OldestHeldOffset;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -145,14 +145,14 @@ final class LogWatch {
         return false;
     }
 
-    /** The {@link HeldOffset} that each partition's last owner has committed; empty if Kafka does not answer. */
+    /** The {@link OldestHeldOffset} that each partition's last owner has committed; empty if Kafka does not answer. */
     Optional<Map<Integer, Long>> askHeld() throws InterruptedException {
         try {
             Map<Integer, Long> held = new HashMap<>();
             admin.committed(settings.group())
                     .forEach(
                             (partition, commit) ->
-                                    HeldOffset.of(commit).ifPresent(from -> held.put(partition, from.offset())));
+                                    OldestHeldOffset.of(commit).ifPresent(from -> held.put(partition, from.offset())));
             return Optional.of(held);
         } catch (KafkaException e) {
             LOG.debug("Cannot fetch the offsets of the live-stores' group", e);

@@ -2,12 +2,12 @@ package io.tempo.livestore.kafka;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.ingest.IngestBackpressureException;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.LogPartition;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.retry.Backoff;
-import io.tempo.core.retry.Intervals;
+import io.tempo.core.retry.IntervalTimer;
 import io.tempo.livestore.SectionStore;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -52,7 +52,7 @@ final class OwnedPartition implements AutoCloseable {
 
     // Of the thread that takes; set before it takes anything.
     private volatile SectionFollower follower;
-    private volatile RepeatedRecords repeats;
+    private volatile DuplicateRecordDetector repeats;
     private SectionFollower.Step step;
     private boolean isRepeat;
     private long followedOffset = -1;
@@ -114,7 +114,7 @@ final class OwnedPartition implements AutoCloseable {
         return repeats != null;
     }
 
-    void lookedBack(RepeatedRecords earlier) {
+    void lookedBack(DuplicateRecordDetector earlier) {
         repeats = earlier;
     }
 
@@ -133,7 +133,7 @@ final class OwnedPartition implements AutoCloseable {
                 throw new IllegalStateException(
                         log.topicPartition() + " cannot be read further: " + failure, failure);
             }
-            boolean waits = !Intervals.hasPassed(NO_ROOM, noRoomAt, clock.instant());
+            boolean waits = !IntervalTimer.hasPassed(NO_ROOM, noRoomAt, clock.instant());
             if (taking || waits || closed || follower == null || log.isEmpty()) {
                 return;
             }

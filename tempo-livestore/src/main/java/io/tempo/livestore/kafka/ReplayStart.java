@@ -1,6 +1,6 @@
 package io.tempo.livestore.kafka;
 
-import io.tempo.core.ingest.kafka.LogTimes;
+import io.tempo.core.ingest.kafka.LogOffsetLookup;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.ingest.kafka.SectionStart;
 
@@ -60,7 +60,7 @@ record ReplayStart(long offset, boolean aligned, long knownStart) {
      * @param inBlocks up to where the partition is in blocks
      */
     static ReplayStart find(
-            LogTimes log,
+            LogOffsetLookup log,
             TopicPartition partition,
             SectionSize size,
             Window window,
@@ -108,7 +108,7 @@ record ReplayStart(long offset, boolean aligned, long knownStart) {
      * @param timestampMillis of that record
      */
     SectionFollower follower(
-            LogTimes log,
+            LogOffsetLookup log,
             TopicPartition partition,
             SectionSize size,
             long recordOffset,

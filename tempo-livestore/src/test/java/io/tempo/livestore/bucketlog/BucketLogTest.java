@@ -35,10 +35,10 @@ class BucketLogTest {
     @TempDir private Path folder;
 
     private BucketLog log(Duration interval) {
-        return log(new LogPacing(interval, Duration.ZERO, Runnable::run, 4));
+        return log(new LogWriteScheduling(interval, Duration.ZERO, Runnable::run, 4));
     }
 
-    private BucketLog log(LogPacing pacing) {
+    private BucketLog log(LogWriteScheduling pacing) {
         return new BucketLog(store, id, pacing, new SimpleMeterRegistry());
     }
 
@@ -106,8 +106,8 @@ class BucketLogTest {
         return end;
     }
 
-    private static LogPacing stallingAfter(Duration stall) {
-        return new LogPacing(Duration.ZERO, stall, Thread::startVirtualThread, 4);
+    private static LogWriteScheduling stallingAfter(Duration stall) {
+        return new LogWriteScheduling(Duration.ZERO, stall, Thread::startVirtualThread, 4);
     }
 
     @Test

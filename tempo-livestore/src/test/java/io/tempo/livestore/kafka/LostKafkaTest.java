@@ -2,7 +2,7 @@ package io.tempo.livestore.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.ingest.kafka.client.RenewingClients;
+import io.tempo.core.ingest.kafka.client.SelfRecreatingClients;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.Eventually;
@@ -129,7 +129,7 @@ final class LostKafkaTest {
     void itKeepsItsSpansWhenAClockStepRecreatesItsClients() throws Exception {
         try (KafkaKit kit = new KafkaKit(directory, "stepped", 1)) {
             AtomicLong wallMillis = new AtomicLong(Duration.ofDays(1).toMillis());
-            kit.clients = new RenewingClients(kit.broker, wallMillis::get);
+            kit.clients = new SelfRecreatingClients(kit.broker, wallMillis::get);
             KafkaLiveStore store = startIdle(kit);
             // A replay would not find these spans again.
             kit.deleteBefore(0, 1);

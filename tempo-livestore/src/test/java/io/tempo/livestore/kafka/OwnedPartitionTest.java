@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.ingest.kafka.TestPartitions;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -72,7 +72,7 @@ class OwnedPartitionTest {
                         stores.create(),
                         new HeldSections(Duration.ofHours(1), Duration.ofHours(1)),
                         unreadable, registry.counter("repeated"), Clock.systemUTC());
-partition.lookedBack(new RepeatedRecords());
+partition.lookedBack(new DuplicateRecordDetector());
         partition.start(new ReplayStart(0, true, ReplayStart.NOWHERE));
         SectionSize size = new SectionSize(Duration.ofSeconds(1), 1 << 30);
         partition.follow(new SectionFollower(size, number, 0, true, ReplayStart.NOWHERE));

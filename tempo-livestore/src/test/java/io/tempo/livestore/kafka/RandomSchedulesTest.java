@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.LogPartition;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -339,7 +339,7 @@ class RandomSchedulesTest {
                                         at.toEpochMilli(),
                                         key,
                                         value,
-                                        List.of(RepeatedRecords.header(key, value))),
+                                        List.of(DuplicateRecordDetector.header(key, value))),
                                 (record, failure) -> {
                                     if (failure == null) { // without a leader for too long
                                         written.get(partition).addAll(LiveStoreKit.keys(request));

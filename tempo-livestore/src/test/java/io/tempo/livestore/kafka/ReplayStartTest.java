@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
+import io.tempo.core.ingest.kafka.LogOffsetLookup;
 import io.tempo.core.ingest.kafka.LogPartition;
-import io.tempo.core.ingest.kafka.LogTimes;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SectionSize;
@@ -125,7 +125,8 @@ final class ReplayStartTest {
     @ParameterizedTest
     @CsvSource({"18, 15", "10, 10", "2, 5"})
     void aPrefetchedStartNeedsNoRequestOfItsOwn(long unknownFrom, long offset) {
-        LogTimes times = reader.times().prefetch(List.of(PARTITION), WINDOW.lookupMillis(SIZE));
+        LogOffsetLookup times =
+                reader.times().prefetch(List.of(PARTITION), WINDOW.lookupMillis(SIZE));
         List<String> calls = new ArrayList<>();
         kafka.beforeEachCall((_, method) -> calls.add(method));
 

@@ -11,7 +11,7 @@ import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.kafka.BlocksKnown;
-import io.tempo.core.ingest.kafka.HeldOffset;
+import io.tempo.core.ingest.kafka.OldestHeldOffset;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.FullSuite;
@@ -88,7 +88,7 @@ class ReplayTest {
             KafkaLiveStore store = kit.start("live-store-0", "", shortTimes);
             kit.await("a local block", () -> localBlocks(kit) > 0);
             kit.await("the first report", () -> held(kit).isPresent());
-            assertThat(held(kit)).contains(new HeldOffset(0, "live-store-0"));
+            assertThat(held(kit)).contains(new OldestHeldOffset(0, "live-store-0"));
 
             long end = kit.tick(0, kit.now().plusSeconds(2));
             kit.inBlocks(0, end);
@@ -137,8 +137,8 @@ class ReplayTest {
         }
     }
 
-    private static Optional<HeldOffset> held(KafkaKit kit) {
-        return HeldOffset.of(
+    private static Optional<OldestHeldOffset> held(KafkaKit kit) {
+        return OldestHeldOffset.of(
                 Futures.getUnchecked(kit.admin().listConsumerGroupOffsets("live-store").partitionsToOffsetAndMetadata())
                         .get(new TopicPartition(kit.topic, 0)));
     }

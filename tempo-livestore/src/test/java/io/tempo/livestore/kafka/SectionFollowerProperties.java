@@ -2,7 +2,7 @@ package io.tempo.livestore.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.ingest.kafka.LogTimes;
+import io.tempo.core.ingest.kafka.LogOffsetLookup;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.livestore.kafka.ReplayStart.InBlocks;
@@ -135,11 +135,11 @@ class SectionFollowerProperties {
     }
 
     /** What a broker answers of a log with these records. */
-    private static LogTimes log(long[] times) {
+    private static LogOffsetLookup log(long[] times) {
         return log(times, 0);
     }
 
-    private static LogTimes log(long[] times, int first) {
+    private static LogOffsetLookup log(long[] times, int first) {
         Consumer<?, ?> broker =
                 (Consumer<?, ?>)
                         Proxy.newProxyInstance(
@@ -155,7 +155,7 @@ class SectionFollowerProperties {
                                                     find(times, first, (Map<?, ?>) arguments[0]);
                                             default -> throw new AssertionError(method);
                                         });
-        return new LogTimes(
+        return new LogOffsetLookup(
                 broker,
                 () -> {
                     throw new AssertionError("it names the right record");

@@ -2,8 +2,8 @@ package io.tempo.metricsgen.processor;
 
 import io.tempo.metricsgen.registry.CounterColumn;
 import io.tempo.metricsgen.registry.HistogramColumn;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.SeriesGroup;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ final class EdgeSeries {
     private static final List<String> OWN_LABELS =
             List.of("client", "server", "connection_type", "virtual_node");
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final SeriesGroup group;
     private final LabelTemplate labels;
     private final boolean virtualNodes;
@@ -34,7 +34,7 @@ final class EdgeSeries {
     private final HistogramColumn messagingSeconds;
     private long count;
 
-    EdgeSeries(Registry registry, ServiceGraphSettings settings) {
+    EdgeSeries(SeriesRegistry registry, ServiceGraphSettings settings) {
         this.registry = registry;
         group = registry.group(true);
         virtualNodes = settings.config().enableVirtualNodeLabel();

@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.model.SeededHash;
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.util.Arrays;
 
@@ -30,7 +30,7 @@ final class EdgeStore {
         FILTERED
     }
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final int entryBytes;
     private final int dimensionCount;
     private final int maxItems;
@@ -84,7 +84,7 @@ final class EdgeStore {
      * @param maxItems the limit on entries; 0 for as many as fit into half of the free memory
      * @param dimensionCount values that an entry has in {@link #dimensions}
      */
-    EdgeStore(Registry registry, int maxItems, int dimensionCount) {
+    EdgeStore(SeriesRegistry registry, int maxItems, int dimensionCount) {
         this.registry = registry;
         this.entryBytes = ENTRY_BYTES + (dimensionCount == 0 ? 0 : 16 + 4 * dimensionCount);
         this.dimensionCount = dimensionCount;

@@ -7,9 +7,9 @@ import io.tempo.core.config.FilterPolicyConfig.AttributeMatch;
 import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
+import io.tempo.core.otlp.AttributePositions;
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.otlp.KeyedAttributes;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.regex.Regexes;
 
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ final class FilterPolicies {
 
     /** A predicate on spans. */
     private interface Condition {
-        boolean holds(SpanFields span);
+        boolean holds(SpanFieldReader span);
     }
 
     /** A predicate on strings. */
@@ -109,11 +109,11 @@ final class FilterPolicies {
     private static Condition condition(AttributeMatch match, boolean regex, AttributeKeys keys) {
         return switch (match.key()) {
             case "kind" -> {
-                boolean[] wanted = constants(match, regex, SpanFields.KINDS);
+                boolean[] wanted = constants(match, regex, SpanFieldReader.KINDS);
                 yield span -> span.kind < wanted.length && span.kind >= 0 && wanted[span.kind];
             }
             case "status" -> {
-                boolean[] wanted = constants(match, regex, SpanFields.STATUS_CODES);
+                boolean[] wanted = constants(match, regex, SpanFieldReader.STATUS_CODES);
                 yield span ->
                         span.statusCode < wanted.length
                                 && span.statusCode >= 0
@@ -192,7 +192,7 @@ final class FilterPolicies {
      */
     private record ValueTest(byte type, long number, TextTest text) {
 
-        boolean holds(KeyedAttributes attributes, int key) {
+        boolean holds(AttributePositions attributes, int key) {
             if (!attributes.has(key)) {
                 return false;
             }
@@ -242,7 +242,7 @@ final class FilterPolicies {
     }
 
     /** Whether the policies accept a span. */
-    boolean pass(SpanFields span) {
+    boolean pass(SpanFieldReader span) {
         if (anyMatches(exclude, span)) {
             return false;
         }
@@ -257,7 +257,7 @@ final class FilterPolicies {
         return !include.isEmpty() || includeAny.isEmpty();
     }
 
-    private static boolean anyMatches(List<Condition[]> matches, SpanFields span) {
+    private static boolean anyMatches(List<Condition[]> matches, SpanFieldReader span) {
         for (Condition[] conditions : matches) {
             if (allHold(conditions, span)) {
                 return true;
@@ -266,7 +266,7 @@ final class FilterPolicies {
         return false;
     }
 
-    private static boolean allHold(Condition[] conditions, SpanFields span) {
+    private static boolean allHold(Condition[] conditions, SpanFieldReader span) {
         for (Condition condition : conditions) {
             if (!condition.holds(span)) {
                 return false;

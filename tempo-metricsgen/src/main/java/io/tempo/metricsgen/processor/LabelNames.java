@@ -1,6 +1,6 @@
 package io.tempo.metricsgen.processor;
 
-import io.tempo.metricsgen.series.ClassicNames;
+import io.tempo.metricsgen.series.LegacyPrometheusNames;
 
 import java.util.Collection;
 
@@ -18,7 +18,7 @@ final class LabelNames {
      * @param taken reserved names; a colliding name gets two leading underscores
      */
     static String of(String attribute, Collection<String> taken) {
-        String label = ClassicNames.label(attribute);
+        String label = LegacyPrometheusNames.label(attribute);
         return taken.contains(label) ? "__" + label : label;
     }
 
@@ -36,7 +36,7 @@ final class LabelNames {
         }
         for (int i = from; i < end; i++) {
             byte b = utf8[i];
-            if (ClassicNames.isValid(b)) {
+            if (LegacyPrometheusNames.isValid(b)) {
                 to[length++] = b;
             } else if ((b & 0xC0) != 0x80) { // once for a character of several bytes
                 to[length++] = '_';

@@ -1,6 +1,6 @@
 package io.tempo.metricsgen.processor;
 
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.util.Arrays;
 import java.util.List;
@@ -30,7 +30,7 @@ final class LabelTemplate {
     /**
      * @param columns names of the labels
      */
-    LabelTemplate(Registry registry, List<String> columns) {
+    LabelTemplate(SeriesRegistry registry, List<String> columns) {
         // ASCII: the order of characters is that of bytes.
         List<String> cut = columns.stream().map(registry::labelName).toList();
         List<String> sorted = List.copyOf(new TreeSet<>(cut));

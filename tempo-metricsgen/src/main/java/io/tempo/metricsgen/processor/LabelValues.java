@@ -1,10 +1,10 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.model.ValueType;
+import io.tempo.core.otlp.AttributePositions;
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.otlp.KeyedAttributes;
-import io.tempo.core.otlp.SpanFields;
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.core.otlp.SpanFieldReader;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -14,25 +14,25 @@ final class LabelValues {
 
     private static final int LONGEST_NUMBER = 20;
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final int yes;
     private final int no;
     private byte[] joined = new byte[32];
     private int joinedLength;
 
-    LabelValues(Registry registry) {
+    LabelValues(SeriesRegistry registry) {
         this.registry = registry;
         yes = registry.constant("true");
         no = registry.constant("false");
     }
 
     /** Text of an attribute; 0 if there is none. */
-    int of(KeyedAttributes attributes, int key) {
+    int of(AttributePositions attributes, int key) {
         return attributes.has(key) ? of(attributes.get(key)) : 0;
     }
 
     /** Whether there is an attribute, and its text is not empty. */
-    static boolean has(KeyedAttributes attributes, int key) {
+    static boolean has(AttributePositions attributes, int key) {
         if (!attributes.has(key)) {
             return false;
         }
@@ -42,7 +42,7 @@ final class LabelValues {
     }
 
     /** Text of an attribute of the resource, or else of the span; 0 if there is none. */
-    int ofResourceOrSpan(SpanFields span, int key) {
+    int ofResourceOrSpan(SpanFieldReader span, int key) {
         int value = of(span.resourceAttributes, key);
         return value != 0 ? value : of(span.attributes, key);
     }

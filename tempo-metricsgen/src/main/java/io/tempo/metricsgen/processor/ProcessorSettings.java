@@ -2,8 +2,8 @@ package io.tempo.metricsgen.processor;
 
 import io.tempo.core.config.Config;
 import io.tempo.core.config.FilterPolicyConfig;
-import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.otlp.AttributeKeys;
 import io.tempo.metricsgen.processor.SpanMetricsSettings.Sanitization;
 import io.tempo.metricsgen.registry.HistogramSettings;
@@ -57,7 +57,7 @@ public record ProcessorSettings(
 
     /** Resolves a tenant's limits, with the configuration as fallback. */
     public static ProcessorSettings of(
-            MetricsGeneratorConfig config, Limits.MetricsGenerator limits) {
+            MetricsGeneratorConfig config, OverrideLimits.MetricsGenerator limits) {
         Set<String> active = new TreeSet<>(limits.processors());
         Set<String> unknown = new TreeSet<>(active);
         NAMES.forEach(unknown::remove);
@@ -100,7 +100,7 @@ public record ProcessorSettings(
     }
 
     private static HistogramSettings histogram(
-            List<Double> buckets, Limits.MetricsGenerator limits) {
+            List<Double> buckets, OverrideLimits.MetricsGenerator limits) {
         String kind = limits.generateNativeHistograms();
         boolean isNative = kind.equals("native") || kind.equals("both");
         return new HistogramSettings(
@@ -116,7 +116,7 @@ public record ProcessorSettings(
     }
 
     private static MetricsGeneratorConfig.SpanMetrics merge(
-            MetricsGeneratorConfig.SpanMetrics all, Limits.SpanMetrics own) {
+            MetricsGeneratorConfig.SpanMetrics all, OverrideLimits.SpanMetrics own) {
         MetricsGeneratorConfig.IntrinsicDimensions intrinsics = all.intrinsicDimensions();
         return new MetricsGeneratorConfig.SpanMetrics(
                 either(own.histogramBuckets(), all.histogramBuckets()),
@@ -139,7 +139,7 @@ public record ProcessorSettings(
     }
 
     private static MetricsGeneratorConfig.ServiceGraphs merge(
-            MetricsGeneratorConfig.ServiceGraphs all, Limits.ServiceGraphs own) {
+            MetricsGeneratorConfig.ServiceGraphs all, OverrideLimits.ServiceGraphs own) {
         return new MetricsGeneratorConfig.ServiceGraphs(
                 all.waitForOtherHalf(),
                 own.maxItems().map(Math::toIntExact).orElse(all.maxItems()),
@@ -157,7 +157,7 @@ public record ProcessorSettings(
     }
 
     private static MetricsGeneratorConfig.HostInfo merge(
-            MetricsGeneratorConfig.HostInfo all, Limits.HostInfo own) {
+            MetricsGeneratorConfig.HostInfo all, OverrideLimits.HostInfo own) {
         return new MetricsGeneratorConfig.HostInfo(
                 either(own.hostIdentifiers(), all.hostIdentifiers()),
                 own.metricName().isEmpty() ? all.metricName() : own.metricName());
@@ -190,7 +190,7 @@ public record ProcessorSettings(
      * @param block precedes the key in the message
      * @throws IllegalArgumentException naming the invalid key
      */
-    public static void check(String block, Limits.Processor limits) {
+    public static void check(String block, OverrideLimits.Processor limits) {
         check(block, SPANS, limits.spanMetrics().filterPolicies());
         check(block, GRAPHS, limits.serviceGraphs().filterPolicies());
     }

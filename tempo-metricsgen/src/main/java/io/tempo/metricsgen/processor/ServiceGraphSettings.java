@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.config.MetricsGeneratorConfig;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.metricsgen.registry.HistogramSettings;
 
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ public record ServiceGraphSettings(
     static final String SERVICE_NAME = "service.name";
 
     /** The names of the peer's service, the oldest first as in Tempo. Zipkin's has the second. */
-    static final List<String> PEER_SERVICE = Conventions.PEER_SERVICE.reversed();
+    static final List<String> PEER_SERVICE = SemanticConventions.PEER_SERVICE.reversed();
 
     static final String SERVER_ADDRESS = "server.address";
     static final String NETWORK_ADDRESS = "network.peer.address";

@@ -5,9 +5,9 @@ import com.google.common.primitives.Doubles;
 import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
+import io.tempo.core.otlp.AttributePositions;
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.otlp.KeyedAttributes;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 
 import java.util.Arrays;
 import java.util.Objects;
@@ -36,7 +36,7 @@ final class SpanMultiplier {
         this.key = key.isEmpty() ? -1 : keys.number(key);
     }
 
-    double of(SpanFields span) {
+    double of(SpanFieldReader span) {
         if (traceState && span.traceStateLength > 0) {
             if (TraceState.hasZeroCount(span.bytes, span.traceStateOffset, span.traceStateLength)) {
                 return 0;
@@ -57,7 +57,7 @@ final class SpanMultiplier {
         return probability > 0 ? 1 / probability : 1;
     }
 
-    private double probability(KeyedAttributes attributes) {
+    private double probability(AttributePositions attributes) {
         if (!attributes.has(key)) {
             return 0;
         }

@@ -1,6 +1,6 @@
 package io.tempo.metricsgen.processor;
 
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import java.nio.charset.StandardCharsets;
@@ -48,7 +48,7 @@ final class SpanNamePatterns {
 
     private static final String SEPARATORS = " /?&=,;()[]{}\"'";
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final SymbolTable texts;
     private long reservedBytes;
     private int generation;
@@ -62,7 +62,7 @@ final class SpanNamePatterns {
     /** The number of names that differ in only one part, keyed by their common parts. */
     private final Map<String, Integer> alike = new HashMap<>();
 
-    SpanNamePatterns(Registry registry) {
+    SpanNamePatterns(SeriesRegistry registry) {
         this.registry = registry;
         this.texts = registry.texts();
     }

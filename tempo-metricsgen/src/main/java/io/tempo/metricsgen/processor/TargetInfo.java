@@ -3,10 +3,10 @@ package io.tempo.metricsgen.processor;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.otlp.AttributeCursor;
 import io.tempo.core.otlp.AttributeKeys;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.otlp.TruncationMarks;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.SeriesGroup;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ final class TargetInfo {
     /** Further attributes of a resource are left out, and its series is marked. */
     static final int MAX_ATTRIBUTES = 256;
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final LabelValues values;
     private final SeriesGroup group;
 
@@ -49,15 +49,16 @@ final class TargetInfo {
     private int length;
 
     TargetInfo(
-            Registry registry,
+            SeriesRegistry registry,
             LabelValues values,
             MetricsGeneratorConfig.SpanMetrics config,
             AttributeKeys keys) {
         this.registry = registry;
         this.values = values;
-        takenNames = SpanMetrics.OWN_LABELS.stream().mapToInt(registry::constant).toArray();
+        takenNames =
+                SpanMetricsProcessor.OWN_LABELS.stream().mapToInt(registry::constant).toArray();
         prefixedNames =
-                SpanMetrics.OWN_LABELS.stream()
+                SpanMetricsProcessor.OWN_LABELS.stream()
                         .map(label -> "__" + label)
                         .mapToInt(registry::constant)
                         .toArray();
@@ -84,7 +85,7 @@ final class TargetInfo {
     }
 
     /** Switches to the resource of the following spans. */
-    void resource(SpanFields span) {
+    void resource(SpanFieldReader span) {
         job = values.of(span.resourceAttributes, serviceName);
         if (job != 0 && LabelValues.has(span.resourceAttributes, serviceNamespace)) {
             values.beginJoin();
@@ -107,7 +108,7 @@ final class TargetInfo {
     }
 
     /** Adds the resource, unless it has no job and instance or no other attributes. */
-    void add(SpanFields span) {
+    void add(SpanFieldReader span) {
         if (job == 0 && instance == 0) {
             return;
         }

@@ -42,7 +42,7 @@ public final class HistogramColumn extends MetricColumn {
     /** A row for each label set, with one exemplar for each bucket. */
     private long[] exemplars = new long[0];
 
-    private NativeCounts[] nativeCounts = new NativeCounts[0];
+    private NativeHistogramCounts[] nativeCounts = new NativeHistogramCounts[0];
 
     HistogramColumn(
             SeriesGroup group,
@@ -55,7 +55,7 @@ public final class HistogramColumn extends MetricColumn {
         bounds = settings.bounds().stream().mapToDouble(Double::doubleValue).toArray();
         buckets = bounds.length + 1;
         rowLength = FIRST_BUCKET + (settings.classic() ? buckets : 0);
-        Registry registry = group.registry();
+        SeriesRegistry registry = group.registry();
         boundTexts = new int[buckets];
         for (int b = 0; b < bounds.length; b++) {
             boundTexts[b] = registry.constant(boundText(bounds[b]));
@@ -105,7 +105,8 @@ public final class HistogramColumn extends MetricColumn {
 
     private void observeNative(int set, double value, double times, long now) {
         if (nativeCounts[set] == null) {
-            nativeCounts[set] = new NativeCounts(settings.nativeBuckets().orElseThrow(), now);
+            nativeCounts[set] =
+                    new NativeHistogramCounts(settings.nativeBuckets().orElseThrow(), now);
         }
         nativeCounts[set].observe(value, times, now);
     }
@@ -168,7 +169,8 @@ public final class HistogramColumn extends MetricColumn {
         }
         settings.nativeBuckets()
                 .ifPresent(s ->
-                        sink.histogram(labels.of(nameText), NativeCounts.nothing(s), List.of()));
+                        sink.histogram(
+                                labels.of(nameText), NativeHistogramCounts.nothing(s), List.of()));
     }
 
     @Override

@@ -34,7 +34,7 @@ final class LabelLimiter {
         /** How many times a value was replaced. */
         private long replaced;
 
-        private final DistinctEstimate wanted = new DistinctEstimate();
+        private final HyperLogLog wanted = new HyperLogLog();
 
         long replaced() {
             return replaced;

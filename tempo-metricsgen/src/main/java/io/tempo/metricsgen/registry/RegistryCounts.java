@@ -11,7 +11,7 @@ package io.tempo.metricsgen.registry;
  * @param seriesWanted the estimated number of series without limits
  * @param entitiesWanted the estimated number of label sets without limits
  * @param seriesWouldBe the estimated number of series with the label sets given to {@link
- *     Registry#wouldBe}; 0 if there were none
+ *     SeriesRegistry#wouldBe}; 0 if there were none
  */
 public record RegistryCounts(
         long activeSeries,

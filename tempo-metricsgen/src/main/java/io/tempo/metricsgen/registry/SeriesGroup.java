@@ -23,7 +23,7 @@ public final class SeriesGroup {
     /** Small, as thousands of tenants may have only a few label sets each. */
     private static final int MIN_CAPACITY = 2;
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final boolean labelsLimited;
     private final LabelSets sets = new LabelSets();
     private final List<MetricColumn> columns = new ArrayList<>();
@@ -33,7 +33,7 @@ public final class SeriesGroup {
 
     private int overflow = NONE;
 
-    SeriesGroup(Registry registry, boolean labelsLimited) {
+    SeriesGroup(SeriesRegistry registry, boolean labelsLimited) {
         this.registry = registry;
         this.labelsLimited = labelsLimited;
     }
@@ -71,8 +71,8 @@ public final class SeriesGroup {
     /**
      * The number of a label set, which counts as updated.
      *
-     * @param pairs numbers of texts in {@link Registry#texts}: name, value, name, value, …, sorted
-     *     by name, without empty values
+     * @param pairs numbers of texts in {@link SeriesRegistry#texts}: name, value, name, value, …,
+     *     sorted by name, without empty values
      * @param length how much of the array they take
      * @return {@link #INVALID} if a new value is not UTF-8
      */
@@ -172,7 +172,7 @@ public final class SeriesGroup {
         return other;
     }
 
-    Registry registry() {
+    SeriesRegistry registry() {
         return registry;
     }
 

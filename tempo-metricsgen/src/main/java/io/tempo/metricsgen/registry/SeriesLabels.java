@@ -8,7 +8,7 @@ import java.util.Arrays;
 /**
  * Merges the labels of a series: the common labels, those of a label set, {@code __name__} and, for
  * a bucket, {@code le}. A label set has none of the common names ({@link
- * Registry#withoutReservedLabels}), and the metric's own labels win over both.
+ * SeriesRegistry#withoutReservedLabels}), and the metric's own labels win over both.
  *
  * <p>A result is valid until the next label set: the series of a histogram differ in two numbers
  * only, which are replaced in place.

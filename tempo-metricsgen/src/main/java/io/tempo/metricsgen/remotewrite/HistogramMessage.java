@@ -1,8 +1,8 @@
 package io.tempo.metricsgen.remotewrite;
 
 import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.metricsgen.series.BucketSpans;
 import io.tempo.metricsgen.series.NativeHistogram;
+import io.tempo.metricsgen.series.NativeHistogramSpans;
 
 /** The message {@code Histogram}, which both versions of remote write have. */
 final class HistogramMessage {
@@ -22,10 +22,10 @@ final class HistogramMessage {
         int message = out.begin(field);
         out.varint(COUNT, histogram.count());
         out.fixed64(SUM, Double.doubleToRawLongBits(histogram.sum()));
-        out.varint(SCHEMA, BucketSpans.zigZag(histogram.schema()));
+        out.varint(SCHEMA, NativeHistogramSpans.zigZag(histogram.schema()));
         out.fixed64(ZERO_THRESHOLD, Double.doubleToRawLongBits(histogram.zeroThreshold()));
         out.varint(ZERO_COUNT, histogram.zeroCount());
-        BucketSpans.write(out, POSITIVE_SPANS, POSITIVE_DELTAS, histogram);
+        NativeHistogramSpans.write(out, POSITIVE_SPANS, POSITIVE_DELTAS, histogram);
         out.varint(TIMESTAMP, timeMillis);
         out.end(message);
     }

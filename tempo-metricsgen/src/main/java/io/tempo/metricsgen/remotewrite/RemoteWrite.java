@@ -1,8 +1,8 @@
 package io.tempo.metricsgen.remotewrite;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.storage.DirectoryLock;
@@ -103,7 +103,7 @@ public final class RemoteWrite implements AutoCloseable {
         }
     }
 
-    private static Limits.MetricsGenerator limits(Overrides overrides, TenantId tenant) {
+    private static OverrideLimits.MetricsGenerator limits(Overrides overrides, TenantId tenant) {
         return overrides.forTenant(tenant).metricsGenerator();
     }
 
@@ -165,7 +165,7 @@ public final class RemoteWrite implements AutoCloseable {
         for (QueueSender delivery : deliveries(tenant)) {
             writers.add(new BatchWriter(delivery, () -> limits(overrides, tenant).traceIdLabel()));
         }
-        return writers.size() == 1 ? writers.getFirst() : new EachSink(writers);
+        return writers.size() == 1 ? writers.getFirst() : new FanOutSink(writers);
     }
 
     /** The tenant's status at each receiver; empty if it has had no series. */

@@ -3,9 +3,9 @@ package io.tempo.metricsgen.remotewrite;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeadersBuilder;
 
-import io.tempo.core.client.HostUnderscore;
 import io.tempo.core.client.ReceiverUrl;
 import io.tempo.core.client.RequestAuthenticator;
+import io.tempo.core.client.UnderscoreHostNames;
 import io.tempo.core.config.RemoteWriteConfig;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -56,7 +56,7 @@ final class SigV4Signer implements RequestAuthenticator {
     @Override
     public void authenticate(ReceiverUrl url, HttpHeadersBuilder headers, byte[] body)
             throws IOException {
-        Optional<String> underscore = HostUnderscore.problem(url.host());
+        Optional<String> underscore = UnderscoreHostNames.problem(url.host());
         if (underscore.isPresent()) {
             throw new IOException("sigv4: " + underscore.get());
         }

@@ -3,8 +3,8 @@ package io.tempo.metricsgen.processor;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 import io.tempo.metricsgen.series.KeptSeries;
 
 import java.time.Duration;
@@ -14,9 +14,9 @@ import java.util.Map;
 /** A tenant's processors, configured by YAML, and the series that they produce. */
 final class ProcessorRun {
 
-    private final Registry registry;
+    private final SeriesRegistry registry;
     private final KeptSeries kept = new KeptSeries();
-    final Processors processors;
+    final TenantProcessors processors;
 
     /**
      * @param names of the processors, with commas
@@ -35,11 +35,11 @@ final class ProcessorRun {
 
     ProcessorRun(String names, String sanitization, String yaml, MemoryAccount memory) {
         registry = registry(memory);
-        processors = new Processors(registry, settings(names, sanitization, yaml));
+        processors = new TenantProcessors(registry, settings(names, sanitization, yaml));
     }
 
-    static Registry registry(MemoryAccount memory) {
-        return new Registry(
+    static SeriesRegistry registry(MemoryAccount memory) {
+        return new SeriesRegistry(
                 new RegistrySettings(Map.of(), 900_000, 1024, 2048, false), memory, SentSpans.NOW);
     }
 

@@ -3,7 +3,7 @@ package io.tempo.metricsgen.processor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.metricsgen.registry.Registry;
+import io.tempo.metricsgen.registry.SeriesRegistry;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ import java.util.BitSet;
 
 class SpanNamePatternsTest {
 
-    private final Registry registry = ProcessorRun.registry(new MemoryAccount(1 << 30));
+    private final SeriesRegistry registry = ProcessorRun.registry(new MemoryAccount(1 << 30));
     private final SymbolTable texts = registry.texts();
     private final SpanNamePatterns patterns = new SpanNamePatterns(registry);
 

@@ -1,8 +1,8 @@
 package io.tempo.querier;
 
 import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.querier.job.JobControl;
 
@@ -32,7 +32,7 @@ public final class JobResources implements JobControl, ReadThrottle, AutoCloseab
     private final JobControl control;
     private final QueryAccount query;
     private final CpuSlots processors;
-    private final Reservation memory;
+    private final MemoryReservation memory;
 
     private MemoryCategory category = MemoryCategory.FETCH;
     private long reservedBytes;
@@ -53,7 +53,9 @@ public final class JobResources implements JobControl, ReadThrottle, AutoCloseab
         this.memory = query.reserve(category, control.sequence());
     }
 
-    /** Says that the job has lost its memory before; see {@link Reservation#markRestarted}. */
+    /**
+     * Says that the job has lost its memory before; see {@link MemoryReservation#markRestarted}.
+     */
     void markRestarted() {
         memory.markRestarted();
     }

@@ -10,7 +10,7 @@ import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.split.JoinedTable;
-import io.tempo.core.split.TraceBatches;
+import io.tempo.core.split.SplitTraceBatches;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
@@ -26,7 +26,7 @@ import java.util.function.IntPredicate;
  * Evaluates a job's query on split traces after their fragments have been joined. It processes the
  * traces in batches. Not thread-safe.
  */
-final class JoinedScan implements TraceBatches.Visitor {
+final class JoinedScan implements SplitTraceBatches.Visitor {
     /**
      * A search begins with its limit of traces if these are at most one in this many of a batch.
      */
@@ -35,7 +35,7 @@ final class JoinedScan implements TraceBatches.Visitor {
     private final Task.OfTables<?> task;
     private final TableVisitor<?> visitor;
     private final JobResources job;
-    private final List<TraceBatches.Share> shares;
+    private final List<SplitTraceBatches.Share> shares;
     private final SearchStats stats;
     private final ReadErrors unreadable;
     private final List<MatchingTraces> fragmentFilters;
@@ -44,7 +44,7 @@ final class JoinedScan implements TraceBatches.Visitor {
             Task.OfTables<?> task,
             TableVisitor<?> visitor,
             JobResources job,
-            List<TraceBatches.Share> shares,
+            List<SplitTraceBatches.Share> shares,
             SearchStats stats,
             ReadErrors unreadable) {
         this.task = task;
@@ -53,7 +53,7 @@ final class JoinedScan implements TraceBatches.Visitor {
         this.shares = shares;
         this.stats = stats;
         this.unreadable = unreadable;
-        this.fragmentFilters = FragmentTests.filtersOf(task);
+        this.fragmentFilters = FragmentPrefilter.filtersOf(task);
     }
 
     @Override
@@ -130,7 +130,7 @@ final class JoinedScan implements TraceBatches.Visitor {
      * be in.
      */
     private boolean mayPass(TraceIds trace, MatchingTraces filter) throws IOException {
-        for (TraceBatches.Share share : shares) {
+        for (SplitTraceBatches.Share share : shares) {
             if (share.traces().contains(trace.last())) {
                 Optional<List<TraceTable>> fragments = share.source().fragments(trace, nextBatch());
                 if (fragments.isEmpty()

@@ -7,7 +7,7 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
 import io.tempo.core.recent.RecentView;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class PartitionViews implements AutoCloseable {
     private PartitionViews() {}
 
     /** Opens all of them, or none. */
-    static PartitionViews open(RecentPartitions recent, TenantId tenant, Scope.Partitions scope)
+    static PartitionViews open(RecentPartitions recent, TenantId tenant, JobScope.Partitions scope)
             throws NotOwnedException {
         PartitionViews all = new PartitionViews();
         try {
@@ -47,7 +47,7 @@ final class PartitionViews implements AutoCloseable {
         }
     }
 
-    private boolean leavesOut(UUID block, Scope.Partitions scope) {
+    private boolean leavesOut(UUID block, JobScope.Partitions scope) {
         if (scope.stored().contains(block)) {
             return true;
         }

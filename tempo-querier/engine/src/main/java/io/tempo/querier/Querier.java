@@ -8,14 +8,14 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.split.FragmentReader;
 import io.tempo.core.split.FragmentSource;
-import io.tempo.core.split.TraceBatches;
+import io.tempo.core.split.SplitTraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.index.IndexJobRun;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
@@ -61,7 +61,7 @@ public final class Querier implements JobRunner {
 
     @Override
     public JobResult run(Job job, JobControl control) {
-        if (job.scope() instanceof Scope.Partitions) {
+        if (job.scope() instanceof JobScope.Partitions) {
             return partitions.run(job, control);
         }
         return scheduler.run(job, control, running -> runHere(job, running));
@@ -70,99 +70,131 @@ public final class Querier implements JobRunner {
     private JobResult runHere(Job job, JobResources running) {
         return switch (job) {
             case Job.Scan scan ->
-                    TableRun.of(
+                    ScanJobRun.of(
                             scan.task(),
                             scan.subset(),
                             running,
                             scheduler,
                             run -> visit(run, scan, running));
-            case Job.PluginScan scan -> RunnerPlugin.INSTANCE.get().scan(scan, running, scheduler, run -> visit(run, scan.scope()));
+            case Job.PluginScan scan ->
+                    RunnerPlugin.INSTANCE
+                            .get()
+                            .scan(scan, running, scheduler, run -> visit(run, scan.scope()));
             case Job.PluginJoin join ->
-                    RunnerPlugin.INSTANCE.get().join(
-                            join,
-                            running,
-                            one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
+                    RunnerPlugin.INSTANCE
+                            .get()
+                            .join(
+                                    join,
+                                    running,
+                                    one ->
+                                            one.scope() instanceof JobScope.Partitions
+                                                    ? partitions.run(one, running)
+                                                    : runHere(one, running));
             case Job.Index index ->
-                    IndexRun.run(index, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
-            case Job.FindSplit(_, Task.FindSplit task, Scope.Shares all) -> {
+                    IndexJobRun.run(
+                            index,
+                            indexes,
+                            running.account().orElseThrow(),
+                            scheduler.maxHeadBytes(),
+                            running::checkCancelled);
+            case Job.FindSplit(_, Task.FindSplit task, JobScope.Shares all) -> {
                 ReadErrors unreadable = new ReadErrors();
-                FragmentsRun run = new FragmentsRun(running, unreadable);
+                FragmentJobRun run = new FragmentJobRun(running, unreadable);
                 List<FragmentSource> places =
-                        all.shares().stream().map(one -> place(one, task.range(), running, unreadable)).toList();
+                        all.shares().stream()
+                                .map(one -> place(one, task.range(), running, unreadable))
+                                .toList();
                 yield task.isLookup()
-                        ? run.findFragments(places, Lists.transform(all.shares(), SourceSlice::traces))
+                        ? run.findFragments(
+                                places, Lists.transform(all.shares(), SourceSlice::traces))
                         : run.findSplit(task, places);
             }
-            case Job.Lookup(_, Task.OfTraces<?> task, Scope.Places places) ->
-                    TraceRun.of(task, running, scheduler, run -> visit(run, places));
-            case Job.Lookup(_, _, Scope.Partitions _), Job.Recent _ -> partitions.run(job, running);
+            case Job.Lookup(_, Task.OfTraces<?> task, JobScope.Places places) ->
+                    TraceLookupJobRun.of(task, running, scheduler, run -> visit(run, places));
+            case Job.Lookup(_, _, JobScope.Partitions _), Job.Recent _ ->
+                    partitions.run(job, running);
         };
     }
 
-    private List<TraceBatches.Share> shares(
-            Job.Scan job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
+    private List<SplitTraceBatches.Share> shares(
+            Job.Scan job, JobScope.Shares all, JobControl control, ReadErrors unreadable) {
         // A search of one block reads the few traces of a list, which a copy file seldom has.
         boolean usesCopyFiles =
-                job.task().usesIndex()
-                        && !(job.task() instanceof SearchTask && all.isOneBlock());
+                job.task().usesIndex() && !(job.task() instanceof SearchTask && all.isOneBlock());
         Semaphore copyFileBytes = new Semaphore(scheduler.maxCopyFileBytes());
-        List<TraceBatches.Share> shares = new ArrayList<>();
+        List<SplitTraceBatches.Share> shares = new ArrayList<>();
         for (SourceSlice share : all.shares()) {
             FragmentReader source =
                     switch (share.source()) {
-                        case Scope.StoredBlock block when usesCopyFiles ->
-                                new CopiedFragmentSource(store, block.meta(), index(block), copyFileBytes);
+                        case JobScope.StoredBlock block when usesCopyFiles ->
+                                new CopiedFragmentSource(
+                                        store, block.meta(), index(block), copyFileBytes);
                         default -> place(share, HashRange.ALL, control, unreadable);
                     };
-            shares.add(new TraceBatches.Share(source, share.traces()));
+            shares.add(new SplitTraceBatches.Share(source, share.traces()));
         }
         return shares;
     }
 
-    private BlockIndexReader index(Scope.StoredBlock block) {
+    private BlockIndexReader index(JobScope.StoredBlock block) {
         return BlockIndexReader.ofStored(indexes, block.meta());
     }
 
-    private FragmentSource place(SourceSlice share, HashRange range, JobControl control, ReadErrors unreadable) {
+    private FragmentSource place(
+            SourceSlice share, HashRange range, JobControl control, ReadErrors unreadable) {
         return switch (share.source()) {
-            case Scope.Live live -> FragmentSource.of(live.part());
-            case Scope.LocalBlock local -> FragmentSource.of(local.part());
-            case Scope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
-            case Scope.Partitions scope -> new RemoteFragmentSource(share.tenant(), scope, share.times(), range, partitions, control, unreadable);
+            case JobScope.Live live -> FragmentSource.of(live.part());
+            case JobScope.LocalBlock local -> FragmentSource.of(local.part());
+            case JobScope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
+            case JobScope.Partitions scope ->
+                    new RemoteFragmentSource(
+                            share.tenant(),
+                            scope,
+                            share.times(),
+                            range,
+                            partitions,
+                            control,
+                            unreadable);
         };
     }
 
-    private void visit(TableRun run, Job.Scan job, JobControl control) {
+    private void visit(ScanJobRun run, Job.Scan job, JobControl control) {
         switch (job.scope()) {
-            case Scope.Shares all when all.isOneBlock() ->
+            case JobScope.Shares all when all.isOneBlock() ->
                     run.visit(shares(job, all, control, run.unreadable()).getFirst());
-            case Scope.Shares all -> run.join(shares(job, all, control, run.unreadable()));
-            case Scope.Live live -> run.visit(live.part());
-            case Scope.LocalBlock local -> run.visit(local);
-            case Scope.StoredBlock stored -> run.visit(store, stored, index(stored));
-            case Scope.Places places -> {
+            case JobScope.Shares all -> run.join(shares(job, all, control, run.unreadable()));
+            case JobScope.Live live -> run.visit(live.part());
+            case JobScope.LocalBlock local -> run.visit(local);
+            case JobScope.StoredBlock stored -> run.visit(store, stored, index(stored));
+            case JobScope.Places places -> {
                 places.recent().forEach(run::visit);
                 for (var meta : places.blocks()) {
-                    var whole = new Scope.StoredBlock(meta, 0, Integer.MAX_VALUE);
+                    var whole = new JobScope.StoredBlock(meta, 0, Integer.MAX_VALUE);
                     run.visit(store, whole, index(whole));
                 }
             }
-            case Scope.Partitions recent ->
+            case JobScope.Partitions recent ->
                     throw new IllegalStateException("only live-stores have " + recent.name());
         }
     }
 
-    private void visit(RunnerPlugin.SourceVisitor run, Scope.Source scope) {
+    private void visit(RunnerPlugin.SourceVisitor run, JobScope.Source scope) {
         switch (scope) {
-            case Scope.Live live -> run.visit(live.part(), LivePart::slices);
-            case Scope.LocalBlock local ->
-                    run.visit(local.part().store(), BlockIndexReader.ofLocal(local.part()), local.fromRowGroup(), local.toRowGroup());
-            case Scope.StoredBlock stored -> run.visit(store, index(stored), stored.fromRowGroup(), stored.toRowGroup());
-            case Scope.Partitions recent -> throw new IllegalStateException("only live-stores have " + recent.name());
+            case JobScope.Live live -> run.visit(live.part(), LivePart::slices);
+            case JobScope.LocalBlock local ->
+                    run.visit(
+                            local.part().store(),
+                            BlockIndexReader.ofLocal(local.part()),
+                            local.fromRowGroup(),
+                            local.toRowGroup());
+            case JobScope.StoredBlock stored ->
+                    run.visit(store, index(stored), stored.fromRowGroup(), stored.toRowGroup());
+            case JobScope.Partitions recent ->
+                    throw new IllegalStateException("only live-stores have " + recent.name());
         }
     }
 
-    private void visit(TraceRun run, Scope.Places places) {
+    private void visit(TraceLookupJobRun run, JobScope.Places places) {
         List<BlockMeta> blocks = inBucket ? run.lookUp(store, places.blocks()) : places.blocks();
         places.recent().forEach(run::visit);
         blocks.forEach(meta -> run.visit(store, meta));

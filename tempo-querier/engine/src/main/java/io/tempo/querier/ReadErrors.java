@@ -6,7 +6,7 @@ import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -44,14 +44,14 @@ public final class ReadErrors {
     }
 
     /** Records what a job that this one has asked for could not read. */
-    public synchronized void add(JobWork other) {
+    public synchronized void add(JobWorkStats other) {
         problems.addAll(other.unreadable());
         gone.addAll(other.gone());
     }
 
     /** The work of a job that began at a {@link System#nanoTime}, with these errors. */
-    public synchronized JobWork work(SearchStats stats, int rowGroups, long beganNanos) {
-        return new JobWork(
+    public synchronized JobWorkStats work(SearchStats stats, int rowGroups, long beganNanos) {
+        return new JobWorkStats(
                 stats.inspectedTraces(),
                 stats.inspectedSpans(),
                 stats.inspectedBytes(),

@@ -13,9 +13,9 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobTooLargeException;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceColumns;
 
@@ -33,7 +33,7 @@ import java.util.Optional;
  */
 record RemoteFragmentSource(
         TenantId tenant,
-        Scope.Partitions partitions,
+        JobScope.Partitions partitions,
         Bounds times,
         HashRange range,
         JobRunner liveStores,
@@ -66,7 +66,7 @@ record RemoteFragmentSource(
         PlannedJob all = PlannedJob.of(new Job.Recent(tenant, task, partitions));
         try {
             return List.of(task.answerOf(run(all)));
-        } catch (SplitJobException moved) {
+        } catch (JobTooLargeException moved) {
             return all.split(1).stream().map(this::run).map(task::answerOf).toList();
         }
     }

@@ -4,11 +4,11 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.ValueProbe;
+import io.tempo.core.columns.ValuePrefilter;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
-import io.tempo.core.index.rows.Filters;
+import io.tempo.core.index.rows.SpanConditionEvaluator;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.parquet.ColumnCache;
@@ -23,7 +23,7 @@ import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TableVisitor;
@@ -71,7 +71,7 @@ final class ScanPlanner {
 
     private final Task.OfTables<?> task;
     private final JobResources job;
-    private final FragmentTests fragmentTests;
+    private final FragmentPrefilter fragmentTests;
     private final SearchStats stats;
     private final Optional<FlatQuery> flatQuery;
     private final List<Pipeline> filters;
@@ -100,7 +100,7 @@ final class ScanPlanner {
             Task.OfTables<?> task,
             Optional<FlatQuery> flatQuery,
             JobResources job,
-            FragmentTests fragmentTests,
+            FragmentPrefilter fragmentTests,
             SearchStats stats) {
 
         this.task = task;
@@ -108,7 +108,7 @@ final class ScanPlanner {
         this.fragmentTests = fragmentTests;
         this.stats = stats;
         this.flatQuery = flatQuery;
-        this.filters = task.canFail() ? List.of() : FragmentTests.pipelinesOf(task);
+        this.filters = task.canFail() ? List.of() : FragmentPrefilter.pipelinesOf(task);
         this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
     }
 
@@ -135,7 +135,7 @@ final class ScanPlanner {
                 query -> index.read(file -> FlatScan.open(query, file, number, table, job));
         Optional<FlatScan> flat = flatQuery.flatMap(open);
         if (flat.isPresent() && flat.get().substitutes().isEmpty() && fetch(index, flat.get())) {
-            return new Flat(flat.get(), JobWork.FLAT_TABLE);
+            return new Flat(flat.get(), JobWorkStats.FLAT_TABLE);
         }
         // Tags are taken from dictionaries, which also have the values of other traces.
         if (task instanceof SearchTask
@@ -294,12 +294,13 @@ final class ScanPlanner {
             FieldExpression.Attribute field, FieldExpression value, TraceTable table) {
         return value instanceof FieldExpression.Literal(Static.StringValue(String text), _)
                         && !text.isEmpty()
-                ? table.tracesWith(PlanColumns.of(field), ValueProbe.equalTo(text))
+                ? table.tracesWith(PlanColumns.of(field), ValuePrefilter.equalTo(text))
                 : Optional.empty();
     }
 
     private static BitSet passing(FieldExpression condition, TraceTable table) {
-        MatchingTraces test = MatchingTraces.of(Filters.plan(List.of(condition)).pipeline());
+        MatchingTraces test =
+                MatchingTraces.of(SpanConditionEvaluator.plan(List.of(condition)).pipeline());
         table.readAhead(test.columns(table));
         return test.find(table);
     }

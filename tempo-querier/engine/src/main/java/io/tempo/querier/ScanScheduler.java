@@ -3,11 +3,11 @@ package io.tempo.querier;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TaskKey;
 
@@ -34,8 +34,8 @@ public final class ScanScheduler {
 
     private final MemoryPool pool;
     private final CpuSlots processors;
-    private final DecodedTraces traces;
-    private final LocalSeries localSeries;
+    private final DecodedTraceCache traces;
+    private final LocalBlockSeriesCache localSeries;
     private final long partBytes;
 
     /** Of queries of other processes, while they have jobs here. */
@@ -56,8 +56,8 @@ public final class ScanScheduler {
         this.pool = pool;
         this.processors = new CpuSlots(processors);
         this.partBytes = partBytes;
-        this.traces = new DecodedTraces(pool);
-        this.localSeries = new LocalSeries(pool);
+        this.traces = new DecodedTraceCache(pool);
+        this.localSeries = new LocalBlockSeriesCache(pool);
     }
 
     /** How many scans should be started beyond those that compute, with blocks in a bucket. */
@@ -75,11 +75,11 @@ public final class ScanScheduler {
         return pool.capacity() / 32;
     }
 
-    DecodedTraces traces() {
+    DecodedTraceCache traces() {
         return traces;
     }
 
-    LocalSeries localSeries() {
+    LocalBlockSeriesCache localSeries() {
         return localSeries;
     }
 
@@ -113,7 +113,7 @@ public final class ScanScheduler {
 
     private JobResult run(
             QueryAccount query, JobControl control, Function<JobResources, JobResult> work) {
-        JobWork restarts = JobWork.NONE;
+        JobWorkStats restarts = JobWorkStats.NONE;
         for (boolean restarted = false; ; restarted = true) {
             JobResources running = new JobResources(control, query, processors);
             try (running) {
@@ -121,7 +121,7 @@ public final class ScanScheduler {
                     running.markRestarted();
                 }
                 JobResult result =
-                        Checkpoint.during(running::checkpoint, () -> work.apply(running));
+                        CancellationPoint.during(running::checkpoint, () -> work.apply(running));
                 // Work that has seen its cancellation may have returned early.
                 if (!running.isRevoked()) {
                     return result.withWork(result.work().plus(restarts));

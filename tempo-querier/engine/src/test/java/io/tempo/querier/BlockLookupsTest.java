@@ -11,8 +11,8 @@ import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PatientControl;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceLocation;
 
@@ -44,8 +44,8 @@ final class BlockLookupsTest {
 
     private JobResult find(boolean inParallel) {
         BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
-        Scope.Places all =
-                new Scope.Places(List.of(), kit.blocks.blocks(TenantId.SINGLE_TENANT).live());
+        JobScope.Places all =
+                new JobScope.Places(List.of(), kit.blocks.blocks(TenantId.SINGLE_TENANT).live());
         return new Querier(
                         store,
                         Querier.NO_PARTITIONS,

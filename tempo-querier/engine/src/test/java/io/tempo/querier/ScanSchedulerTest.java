@@ -16,7 +16,7 @@ import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -52,7 +52,8 @@ import java.util.stream.Stream;
 final class ScanSchedulerTest {
 
     private static final long MIB = 1 << 20;
-    private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);
+    private static final JobResult DONE =
+            new JobResult(new Answer.Places(List.of()), JobWorkStats.NONE);
 
     private final MemoryPool pool = new MemoryPool(80 * MIB, 0, new SimpleMeterRegistry());
     private final ScanScheduler scheduler = new ScanScheduler(pool, 1);
@@ -306,7 +307,7 @@ final class ScanSchedulerTest {
                             null,
                             query,
                             job ->
-                                    TableRun.of(
+                                    ScanJobRun.of(
                                             task,
                                             TraceSubset.ALL,
                                             job,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.client.Endpoint;
 
-import io.tempo.app.cluster.ReportSender;
+import io.tempo.app.cluster.StatusReportSender;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ReportsGrpc;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -84,8 +84,8 @@ class OutageTest {
                                         .querier()
                                         .frontendWorker()
                                         .grpcClientConfig());
-                ReportSender<Endpoint> sender =
-                        new ReportSender<>(
+                StatusReportSender<Endpoint> sender =
+                        new StatusReportSender<>(
                                 () -> List.of(Endpoint.of("localhost", frontend.grpcPort())),
                                 address ->
                                         channels.client(address, ReportsGrpc.ReportsStub.class))) {

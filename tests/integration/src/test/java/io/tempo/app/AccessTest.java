@@ -18,7 +18,7 @@ import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileTrees;
-import io.tempo.core.server.Access;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3TestServer;
@@ -74,28 +74,31 @@ final class AccessTest {
      * its method and path. This is independent of what the route declares, and a new route has to
      * be added here.
      */
-    private static final List<Map.Entry<String, Access>> POLICY =
+    private static final List<Map.Entry<String, RoutePermission>> POLICY =
             List.of(
                     Map.entry(
                             "\\w+ /(ready|status/version|grpc.health.v1.Health/Check)",
-                            Access.OPEN),
-                    Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
-                    Map.entry("GET /.well-known/oauth-protected-resource.*", Access.OPEN),
-                    Map.entry("GET /metrics", Access.METRICS),
+                            RoutePermission.OPEN),
+                    Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", RoutePermission.OPEN),
+                    Map.entry("GET /.well-known/oauth-protected-resource.*", RoutePermission.OPEN),
+                    Map.entry("GET /metrics", RoutePermission.METRICS),
                     Map.entry(
-                            "POST /(api/redactions|.*/SubmitRedaction)", Access.PERMANENT_DELETION),
-                    Map.entry("GET /api/redactions.*", Access.ADMIN),
-                    Map.entry("(POST|PATCH|DELETE) /api/overrides", Access.ADMIN),
-                    Map.entry("POST /api/pins/x", Access.ADMIN_OR_READ),
-                    Map.entry("DELETE /api/pins/x", Access.UNPIN),
-                    Map.entry("GET /usage_metrics", Access.READ),
-                    Map.entry("\\w+ /live-store/prepare-.*", Access.OPERATOR),
-                    Map.entry("\\w+ /api/mcp", Access.MCP),
+                            "POST /(api/redactions|.*/SubmitRedaction)",
+                            RoutePermission.PERMANENT_DELETION),
+                    Map.entry("GET /api/redactions.*", RoutePermission.ADMIN),
+                    Map.entry("(POST|PATCH|DELETE) /api/overrides", RoutePermission.ADMIN),
+                    Map.entry("POST /api/pins/x", RoutePermission.ADMIN_OR_READ),
+                    Map.entry("DELETE /api/pins/x", RoutePermission.UNPIN),
+                    Map.entry("GET /usage_metrics", RoutePermission.READ),
+                    Map.entry("\\w+ /live-store/prepare-.*", RoutePermission.OPERATOR),
+                    Map.entry("\\w+ /api/mcp", RoutePermission.MCP),
                     Map.entry(
                             "\\w+ /(api/|ui/|tempopb.StreamingQuerier/|generator/metrics).*",
-                            Access.READ),
-                    Map.entry("\\w+ /[\\w.]+\\.\\w+/\\w+", Access.INTERNAL),
-                    Map.entry("\\w+ /(status.*|[\\w-]+/ring|partition-ring)", Access.OPERATOR));
+                            RoutePermission.READ),
+                    Map.entry("\\w+ /[\\w.]+\\.\\w+/\\w+", RoutePermission.INTERNAL),
+                    Map.entry(
+                            "\\w+ /(status.*|[\\w-]+/ring|partition-ring)",
+                            RoutePermission.OPERATOR));
 
     private static final String GRPC = "/[\\w.]+\\.\\w+/\\w+";
 
@@ -108,19 +111,19 @@ final class AccessTest {
      * @param secret "" for none
      * @param known whether it is a valid token of a client
      */
-    private record Caller(String name, String secret, boolean known, Set<Access> allowed) {
+    private record Caller(String name, String secret, boolean known, Set<RoutePermission> allowed) {
 
-        String expected(Access access) {
+        String expected(RoutePermission access) {
             // By default, the role read may not pin.
-            Access needed =
+            RoutePermission needed =
                     switch (access) {
-                        case ADMIN_OR_READ, UNPIN, PERMANENT_DELETION -> Access.ADMIN;
+                        case ADMIN_OR_READ, UNPIN, PERMANENT_DELETION -> RoutePermission.ADMIN;
                         default -> access;
                     };
-            if (access == Access.OPEN || allowed.contains(needed)) {
+            if (access == RoutePermission.OPEN || allowed.contains(needed)) {
                 return "admitted";
             }
-            return known && access != Access.INTERNAL ? "forbidden" : "unauthenticated";
+            return known && access != RoutePermission.INTERNAL ? "forbidden" : "unauthenticated";
         }
     }
 
@@ -133,24 +136,30 @@ final class AccessTest {
 
     @BeforeEach
     void createTokens() throws IOException {
-        create("writer", "shop", "write", Access.WRITE);
-        create("reader", "shop", "read", Access.READ, Access.MCP);
-        create("admin", "shop", "admin", Access.ADMIN);
-        create("grafana", "*", "read", Access.READ, Access.MCP, Access.METRICS);
-        create("operator", "*", "admin", Access.ADMIN, Access.OPERATOR);
+        create("writer", "shop", "write", RoutePermission.WRITE);
+        create("reader", "shop", "read", RoutePermission.READ, RoutePermission.MCP);
+        create("admin", "shop", "admin", RoutePermission.ADMIN);
+        create(
+                "grafana",
+                "*",
+                "read",
+                RoutePermission.READ,
+                RoutePermission.MCP,
+                RoutePermission.METRICS);
+        create("operator", "*", "admin", RoutePermission.ADMIN, RoutePermission.OPERATOR);
         create("stranger", "bank", "write,read,admin");
         create("expired", "*", "write,read,admin");
         tokens.insert(tokens.length() - 2, ", expires: 2020-01-01");
         add(new Caller("expired", secret("expired"), false, Set.of()));
         add(new Caller("nobody", "", false, Set.of()));
         add(new Caller("guesser", "tempo_guess", false, Set.of()));
-        add(new Caller("component", INTERNAL, false, Set.of(Access.INTERNAL)));
+        add(new Caller("component", INTERNAL, false, Set.of(RoutePermission.INTERNAL)));
         add(
                 new Caller(
                         "person",
                         issuer.sign(issuer.claims()),
                         true,
-                        Set.of(Access.READ, Access.MCP)));
+                        Set.of(RoutePermission.READ, RoutePermission.MCP)));
         auth =
                 "auth:\n  tokens_file: %s\n  internal_token: %s\n  oidc: {issuer: '%s', audience: tempo}"
                         .formatted(
@@ -159,7 +168,7 @@ final class AccessTest {
                                 issuer.url());
     }
 
-    private void create(String name, String tenant, String roles, Access... allowed) {
+    private void create(String name, String tenant, String roles, RoutePermission... allowed) {
         Outcome created =
                 Outcome.of("token", "create", "--name", name, "--tenant", tenant, "--role", roles);
         List<String> lines = created.out().lines().toList();
@@ -212,7 +221,8 @@ final class AccessTest {
     @Test
     void aSingleProcessIsClosed() throws Exception {
         TempoProcess tempo = startAll(auth);
-        assertThat(walk(tempo)).containsAll(EnumSet.complementOf(EnumSet.of(Access.INTERNAL)));
+        assertThat(walk(tempo))
+                .containsAll(EnumSet.complementOf(EnumSet.of(RoutePermission.INTERNAL)));
         sendAndFind(tempo, tempo);
 
         String url = "--url=http://localhost:" + tempo.httpPort();
@@ -259,7 +269,7 @@ final class AccessTest {
                     .contains("tempo_ready")
                     .doesNotContain("tempo_auth_refused_requests");
         }
-        assertThat(walk(first)).contains(Access.INTERNAL);
+        assertThat(walk(first)).contains(RoutePermission.INTERNAL);
     }
 
     @Test
@@ -281,14 +291,19 @@ final class AccessTest {
             processes.put(
                     target.text(), TempoProcess.start(config.load(target.text(), yaml, logs)));
         }
-        Set<Access> seen = EnumSet.noneOf(Access.class);
+        Set<RoutePermission> seen = EnumSet.noneOf(RoutePermission.class);
         for (TempoProcess process : processes.values()) {
             awaitAnswer(process, "/ready", "nobody");
         }
         for (TempoProcess process : processes.values()) {
             seen.addAll(walk(process));
         }
-        assertThat(seen).contains(Access.INTERNAL, Access.WRITE, Access.READ, Access.ADMIN);
+        assertThat(seen)
+                .contains(
+                        RoutePermission.INTERNAL,
+                        RoutePermission.WRITE,
+                        RoutePermission.READ,
+                        RoutePermission.ADMIN);
         sendAndFind(processes.get("distributor"), processes.get("query-frontend"));
     }
 
@@ -345,13 +360,13 @@ final class AccessTest {
                     if (refuses) {
                         refusing.add(name);
                     } else {
-                        assertThat(Access.of(route).orElseThrow())
+                        assertThat(RoutePermission.of(route).orElseThrow())
                                 .as(name)
                                 .isNotIn(
-                                        Access.ADMIN,
-                                        Access.ADMIN_OR_READ,
-                                        Access.UNPIN,
-                                        Access.PERMANENT_DELETION);
+                                        RoutePermission.ADMIN,
+                                        RoutePermission.ADMIN_OR_READ,
+                                        RoutePermission.UNPIN,
+                                        RoutePermission.PERMANENT_DELETION);
                     }
                 });
         assertThat(refusing)
@@ -421,8 +436,9 @@ final class AccessTest {
                 (client, request, route) -> {
                     String path = request.path().replace("/x", "/" + TRACE);
                     String name = request.method() + " " + path;
-                    Access access = Access.of(route).orElseThrow();
-                    if (access == Access.PERMANENT_DELETION || access == Access.UNPIN) {
+                    RoutePermission access = RoutePermission.of(route).orElseThrow();
+                    if (access == RoutePermission.PERMANENT_DELETION
+                            || access == RoutePermission.UNPIN) {
                         declared.add(name);
                     }
                     request.add("x-forwarded-for", "192.0.2.7");
@@ -573,15 +589,16 @@ final class AccessTest {
     }
 
     /** Checks all routes of a process; returns the requirements that they have. */
-    private Set<Access> walk(TempoProcess process) {
-        Set<Access> seen = EnumSet.noneOf(Access.class);
+    private Set<RoutePermission> walk(TempoProcess process) {
+        Set<RoutePermission> seen = EnumSet.noneOf(RoutePermission.class);
         List<String> wrong = new ArrayList<>();
         for (Server server : process.servers()) {
             int port = server.activeLocalPort();
             boolean receiver = port != process.httpPort() && port != process.grpcPort();
             WebClient client = client(port);
             for (ServiceConfig route : server.serviceConfigs()) {
-                if (receiver && Access.of(route).equals(Optional.of(Access.OPEN))) {
+                if (receiver
+                        && RoutePermission.of(route).equals(Optional.of(RoutePermission.OPEN))) {
                     assertThat(route.route().patternString()).isEqualTo("/*");
                     assertThat(call(port, HttpMethod.POST, "/x", "nobody", SPAN).status().code())
                             .isEqualTo(404);
@@ -591,8 +608,11 @@ final class AccessTest {
                 boolean grpc = path.matches(GRPC);
                 String query = grpc || path.matches(STRICT) ? "" : "?start=x";
                 for (HttpMethod method : methods(route, grpc)) {
-                    Access access = receiver ? Access.WRITE : required(method + " " + path);
-                    assertThat(Access.of(route)).as("%s %s", method, path).contains(access);
+                    RoutePermission access =
+                            receiver ? RoutePermission.WRITE : required(method + " " + path);
+                    assertThat(RoutePermission.of(route))
+                            .as("%s %s", method, path)
+                            .contains(access);
                     seen.add(access);
                     for (String type : grpc ? List.of("grpc", "grpc-web") : List.of("json")) {
                         for (Caller caller : callers.values()) {
@@ -629,7 +649,7 @@ final class AccessTest {
         return grpc || any ? Set.of(HttpMethod.POST) : methods;
     }
 
-    private static Access required(String route) {
+    private static RoutePermission required(String route) {
         return POLICY.stream()
                 .filter(rule -> route.matches(rule.getKey()))
                 .map(Map.Entry::getValue)

@@ -26,7 +26,7 @@ import io.grpc.stub.MetadataUtils;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.search.Caveats;
-import io.tempo.core.server.Access;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.tempopb.StreamingQuerierGrpc;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
@@ -281,7 +281,8 @@ class IncompleteResultsTest {
     }
 
     private static boolean isForReaders(ServiceConfig route) {
-        return Set.of(Access.READ, Access.MCP).contains(Access.of(route).orElseThrow());
+        return Set.of(RoutePermission.READ, RoutePermission.MCP)
+                .contains(RoutePermission.of(route).orElseThrow());
     }
 
     private <T> List<T> examplesOf(String name, Map<String, List<T>> all) {

@@ -14,7 +14,7 @@ import com.google.common.hash.Hashing;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.app.client.ApiRequest;
-import io.tempo.app.client.TempoApi;
+import io.tempo.app.client.TempoApiClient;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Eventually;
@@ -220,7 +220,8 @@ final class PinTest {
         dropAllButPins();
         expect(unpin(api, TRACE), 409, "last copy", "force=true");
         assertThat(run("pin", TRACE, "--remove").err()).contains("last copy", "--yes");
-        try (TempoApi declining = new TempoApi(tempo.http("").toString(), Duration.ofMinutes(1))) {
+        try (TempoApiClient declining =
+                new TempoApiClient(tempo.http("").toString(), Duration.ofMinutes(1))) {
             assertThatThrownBy(() ->
                             declining.delete(new ApiRequest("api", "pins", TRACE), () -> false))
                     .hasMessage("nothing was deleted");

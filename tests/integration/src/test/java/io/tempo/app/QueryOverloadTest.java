@@ -3,7 +3,7 @@ package io.tempo.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.load.RequestSource;
-import io.tempo.core.load.Traffic;
+import io.tempo.core.load.TrafficPattern;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.FixedPorts;
@@ -75,7 +75,7 @@ final class QueryOverloadTest {
 
     private final String range = "&start=" + (start - 600) + "&end=" + (start + 600);
     private final Map<String, Long> acknowledged = new HashMap<>();
-    private final RequestSource requests = Traffic.FLEET.requests(1);
+    private final RequestSource requests = TrafficPattern.FLEET.requests(1);
     private final int apiPort = FixedPorts.next();
     private final int otlpPort = FixedPorts.next();
     private long sent;

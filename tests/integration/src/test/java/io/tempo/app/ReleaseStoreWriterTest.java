@@ -13,7 +13,7 @@ import io.opentelemetry.proto.logs.v1.SeverityNumber;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.SpanFieldReader;
 import io.tempo.core.testing.Checkout;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
@@ -180,7 +180,7 @@ overrides:
         TracesData.Builder shared = store.trace(first + 5).toBuilder();
         Span client = call(shared).clone().setKind(Span.SpanKind.SPAN_KIND_CLIENT).build();
         shared.getResourceSpansBuilder(0).getScopeSpansBuilder(0).addSpans(client);
-        call(shared).setFlags(SpanFields.SHARED_ID_FLAG);
+        call(shared).setFlags(SpanFieldReader.SHARED_ID_FLAG);
         return probe.mergeFrom(sampled.build()).mergeFrom(shared.build()).build();
     }
 

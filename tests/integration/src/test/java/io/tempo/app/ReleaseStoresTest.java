@@ -10,11 +10,11 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileTrees;
+import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
-import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.peers.Handover;
+import io.tempo.core.peers.BlockHandover;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.DeletedBlocks;
 import io.tempo.core.testing.Checkout;
@@ -191,8 +191,8 @@ final class ReleaseStoresTest {
         }
         try (var objects = new LocalObjectStore(folder.resolve("peers/store"))) {
             UUID member = new UUID(0, 1);
-            objects.put(Handover.key(member), folder.resolve("peers/handover.json"));
-            assertThat(Handover.read(objects, member).orElseThrow().blocks().values())
+            objects.put(BlockHandover.key(member), folder.resolve("peers/handover.json"));
+            assertThat(BlockHandover.read(objects, member).orElseThrow().blocks().values())
                     .containsExactly(new TenantId("left"));
         }
     }
@@ -338,7 +338,7 @@ final class ReleaseStoresTest {
     void aRecordKeepsItsFingerprint(String release) throws Exception {
         unpack(release);
         Header header =
-                RepeatedRecords.header(
+                DuplicateRecordDetector.header(
                         "logged".getBytes(StandardCharsets.UTF_8),
                         Files.readAllBytes(folder.resolve("kafka/record")));
         assertThat(folder.resolve("kafka/header." + header.key())).hasBinaryContent(header.value());

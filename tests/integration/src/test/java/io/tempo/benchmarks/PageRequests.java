@@ -1,6 +1,6 @@
 package io.tempo.benchmarks;
 
-import static io.tempo.benchmarks.MarketQuestions.require;
+import static io.tempo.benchmarks.MarketplaceQueries.require;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -21,13 +21,15 @@ import java.util.StringJoiner;
 import java.util.function.Consumer;
 
 /**
- * The requests of the UI pages that {@link MarketPages} opens, sent one after the other and without
- * a browser. They follow {@code tempo-ui/src/main/ui/views}, and must be changed with it.
+ * The requests of the UI pages that {@link MarketplacePageTimer} opens, sent one after the other
+ * and without a browser. They follow {@code tempo-ui/src/main/ui/views}, and must be changed with
+ * it.
  *
  * @param start of the pages' time range, in unix seconds like {@code end}
  * @param maxTraces the budget of the pages
  */
-record PageRequests(Marketplace market, MarketFilter filter, long start, long end, long maxTraces) {
+record PageRequests(
+        MarketplaceTraffic market, MarketplaceFilter filter, long start, long end, long maxTraces) {
 
     /** As in the UI. */
     static final long MAX_TRACES = 1_000_000;
@@ -54,7 +56,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         pages.put("page Changes, " + filter.label, this::changes);
         pages.put("page Explore, " + filter.label, this::explore);
         pages.put("page Map, " + filter.label, this::map);
-        if (filter == MarketFilter.SERVICE) {
+        if (filter == MarketplaceFilter.SERVICE) {
             pages.put("page Service", this::service);
         }
         return pages;
@@ -68,7 +70,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         JsonNode found = get(api, "/api/search?page=first&limit=" + SEARCH_LIMIT + "&", query);
         get(api, REQUESTS, spans());
         series(api, RELEASES);
-        if (filter == MarketFilter.NONE) {
+        if (filter == MarketplaceFilter.NONE) {
             get(api, INCIDENTS, "");
         } else {
             histogram(api);
@@ -117,7 +119,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                                 encode(spans()),
                                 compared.path("baselineStart").asLong(start),
                                 compared.path("baselineEnd").asLong(latest),
-                                ServerApi.question(
+                                BenchmarkApiClient.question(
                                         spans(),
                                         compared.path("start").asLong(latest),
                                         compared.path("end").asLong(end)));
@@ -130,7 +132,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
             String plan = encode(changes.path("attributePlan").asText());
             get(api, "/api/changes/attributes?plan=" + plan + "&" + sides);
         }
-        if (filter == MarketFilter.NONE) {
+        if (filter == MarketplaceFilter.NONE) {
             get(api, REQUESTS, spans());
         } else {
             histogram(api);
@@ -189,9 +191,11 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         }
     }
 
-    /** {@link PageCheck} knows the totals of requests, but not those of database queries. */
+    /**
+     * {@link PageResultChecker} knows the totals of requests, but not those of database queries.
+     */
     private void requireOk(Api api, String route, String query) {
-        String uri = "/api/metrics/" + route + ServerApi.question(query, start, end);
+        String uri = "/api/metrics/" + route + BenchmarkApiClient.question(query, start, end);
         require(api.apply(uri).status() == 200, "no result for " + query);
     }
 
@@ -203,17 +207,18 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                     case SERVICE -> filter.query.replace("}", "&& " + ENTRY_SPANS + " }");
                     case MERCHANT -> filter.query;
                 };
-        String by = filter == MarketFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
+        String by = filter == MarketplaceFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
         String hints = " with (exemplars=false, join=false)";
         series(api, RELEASES);
-        String outcome = filter == MarketFilter.MERCHANT ? "span:outcome" : "span:requestOutcome";
+        String outcome =
+                filter == MarketplaceFilter.MERCHANT ? "span:outcome" : "span:requestOutcome";
         series(api, spans + " | rate() by (" + by + ", " + outcome + ")" + hints);
         series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
         series(api, spans + " | " + QUANTILES + " with (join=false)");
     }
 
     private String spans() {
-        return filter == MarketFilter.NONE ? "{ }" : filter.query;
+        return filter == MarketplaceFilter.NONE ? "{ }" : filter.query;
     }
 
     private JsonNode series(Api api, String query) {
@@ -223,7 +228,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     }
 
     private JsonNode get(Api api, String prefix, String query) {
-        return get(api, prefix + ServerApi.question(query, start, end));
+        return get(api, prefix + BenchmarkApiClient.question(query, start, end));
     }
 
     private JsonNode get(Api api, String uri) {
@@ -238,7 +243,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                         response.partial(),
                         response.body());
         try {
-            new PageCheck(market, filter).check(List.of(exchange));
+            new PageResultChecker(market, filter).check(List.of(exchange));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

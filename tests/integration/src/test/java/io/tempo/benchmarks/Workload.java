@@ -1,11 +1,11 @@
 package io.tempo.benchmarks;
 
-import static io.tempo.benchmarks.MarketQuestions.require;
+import static io.tempo.benchmarks.MarketplaceQueries.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-import io.tempo.benchmarks.BusyFleet.Request;
-import io.tempo.benchmarks.MarketQuestions.Question;
+import io.tempo.benchmarks.FleetTraffic.Request;
+import io.tempo.benchmarks.MarketplaceQueries.Question;
 import io.tempo.simulation.Client.Response;
 
 import java.time.Duration;
@@ -45,36 +45,37 @@ public record Workload(
     public interface Api extends Function<String, Response> {}
 
     /**
-     * The {@link Marketplace}, with an incident in the last quarter. Its queries need 200 spans per
-     * second to find what they look for.
+     * The {@link MarketplaceTraffic}, with an incident in the last quarter. Its queries need 200
+     * spans per second to find what they look for.
      */
     public static Workload narrow(Instant start, int spansPerSecond) {
         long first = start.getEpochSecond();
         long end = first + SECONDS;
-        Marketplace market =
-                new Marketplace(
+        MarketplaceTraffic market =
+                new MarketplaceTraffic(
                         first,
                         spansPerSecond,
-                        new MarketTroubles(),
+                        new MarketplaceFaultOptions(),
                         s -> 4 * s >= 3 * SECONDS,
                         true);
         List<Request> requests = new ArrayList<>();
-        for (int tick = 0; tick < SECONDS * Marketplace.TICKS_PER_SECOND; tick++) {
+        for (int tick = 0; tick < SECONDS * MarketplaceTraffic.TICKS_PER_SECOND; tick++) {
             requests.addAll(market.advance());
         }
         requests.addAll(market.finish());
 
         Map<String, Consumer<Api>> queries = new LinkedHashMap<>();
         for (Question query :
-                new MarketQuestions(market.truth(MarketFilter.NONE), first, end).all()) {
+                new MarketplaceQueries(market.truth(MarketplaceFilter.NONE), first, end).all()) {
             queries.put(query.name(), api -> query.check().accept(complete(api, query.uri())));
         }
-        for (MarketFilter filter : MarketFilter.values()) {
+        for (MarketplaceFilter filter : MarketplaceFilter.values()) {
             queries.putAll(
                     new PageRequests(market, filter, first, end, PageRequests.MAX_TRACES).byPage());
         }
         // The merchant's traces are within any budget.
-        for (MarketFilter filter : List.of(MarketFilter.NONE, MarketFilter.SERVICE)) {
+        for (MarketplaceFilter filter :
+                List.of(MarketplaceFilter.NONE, MarketplaceFilter.SERVICE)) {
             new PageRequests(market, filter, first, end, LOW_MAX_TRACES)
                     .byPage()
                     .forEach((name, page) ->
@@ -85,10 +86,10 @@ public record Workload(
         return new Workload("narrow", start, exports(requests.stream()), queries);
     }
 
-    /** The {@link BusyFleet}, without queries. */
+    /** The {@link FleetTraffic}, without queries. */
     public static Workload wide(Instant start, int spansPerSecond) {
-        BusyFleet fleet =
-                new BusyFleet(1, spansPerSecond * SECONDS, start, LENGTH, Duration.ofSeconds(5));
+        FleetTraffic fleet =
+                new FleetTraffic(1, spansPerSecond * SECONDS, start, LENGTH, Duration.ofSeconds(5));
         Stream<Request> requests = Stream.generate(fleet::next).takeWhile(Objects::nonNull);
         return new Workload("wide", start, exports(requests), Map.of());
     }
@@ -103,7 +104,8 @@ public record Workload(
     public void checkSpanCount(Api api, int spans) {
         long first = start.getEpochSecond();
         String query =
-                ServerApi.question("{ } | count_over_time()", first - SECONDS, first + 2 * SECONDS);
+                BenchmarkApiClient.question(
+                        "{ } | count_over_time()", first - SECONDS, first + 2 * SECONDS);
         int found = complete(api, "/api/metrics/query?" + query).at("/series/0/value").asInt();
         require(found == spans, "expected %d spans, got %d".formatted(spans, found));
     }

@@ -11,8 +11,8 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.FrontendKit;
@@ -112,7 +112,7 @@ final class LongRangeIncidents {
                                     Instant.ofEpochSecond(end + 600),
                                     TestBudgets.of(1_000, 10_000, 2_000),
                                     false);
-                    return Incidents.findQuickly(
+                    return IncidentFinder.findQuickly(
                             session, DiagnosisFilter.of("", START + fromSecond, end), Set.of());
                 });
     }

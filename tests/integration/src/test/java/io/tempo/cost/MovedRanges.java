@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.querier.diagnosis.BusyHoursKit;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.SpanSource.Question;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.plan.TestBudgets;
 import io.tempo.querier.frontend.IndexKit;
@@ -67,14 +67,14 @@ final class MovedRanges {
     }
 
     private static Question<ErrorReport> errors(long moved) {
-        return session -> ErrorGroups.report(session, range(100, 6_500, moved), 70);
+        return session -> ErrorReportBuilder.report(session, range(100, 6_500, moved), 70);
     }
 
     /** With attributes, which is the default of the API. */
     private static Question<ChangeReport> changes(long moved) {
         DiagnosisFilter current = range(SLOW_FROM + 100, 6_500, moved);
         DiagnosisFilter baseline = range(100, SLOW_FROM - 100, moved);
-        return session -> Changes.between(session, current, baseline).report(true, false);
+        return session -> ChangeAnalyzer.between(session, current, baseline).report(true, false);
     }
 
     private static DiagnosisFilter range(long from, long to, long moved) {

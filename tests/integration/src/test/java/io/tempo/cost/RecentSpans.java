@@ -16,10 +16,10 @@ import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.livestore.SteppedLiveStore;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.plan.ReadBudget;
@@ -54,7 +54,7 @@ final class RecentSpans implements RecentPartitions, JobRunner {
     private final MutableClock clock = new MutableClock(START);
     private final AtomicLong summarized = new AtomicLong();
     private final SteppedLiveStore store;
-    private final PartitionReader reader;
+    private final PartitionJobRunner reader;
     private final FrontendKit kit;
     private final Figures figures;
     private long traces;
@@ -63,7 +63,7 @@ final class RecentSpans implements RecentPartitions, JobRunner {
         this.figures = figures;
         store = new SteppedLiveStore(folder, new MemoryObjectStore(clock), clock);
         reader =
-                new PartitionReader(
+                new PartitionJobRunner(
                         this, 1, false, clock, TestQueriers.scheduler(), new SimpleMeterRegistry());
         kit = FrontendKit.overPartitions(() -> Ownerships.withoutOwners(1));
     }
@@ -119,7 +119,7 @@ final class RecentSpans implements RecentPartitions, JobRunner {
                             DiagnosisSession session =
                                     new DiagnosisSession(
                                             queries, clock.instant(), ReadBudget.DEFAULT, false);
-                            return Requests.count(session, range, 10).requests();
+                            return RequestCounter.count(session, range, 10).requests();
                         });
         assertThat(requests).as(name).isEqualTo(seconds * TRACES_PER_SECOND);
         figures.put("recent spans, " + name, "summarizedSpans", summarized.getAndSet(0));

@@ -8,7 +8,7 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.distributor.format.FlatSpan;
 
@@ -155,7 +155,7 @@ final class ReceiverKit {
 
     /** The reasons of failing work, as the cluster status gets them. */
     List<String> failures() {
-        return Outcomes.failingTasks(registry).stream()
+        return OutcomeCounter.failingTasks(registry).stream()
                 .map(task -> task.counts().reason())
                 .toList();
     }

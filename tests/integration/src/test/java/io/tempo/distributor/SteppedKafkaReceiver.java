@@ -66,7 +66,12 @@ public final class SteppedKafkaReceiver {
                                 spec.consumer(),
                                 /* multitenancy= */ true,
                                 /* requiresTokens= */ false),
-                        new Inlet(distributor, spec, "kafka", spec.wire(), new WaitingRequests(0)),
+                        new ReceiverEndpoint(
+                                distributor,
+                                spec,
+                                "kafka",
+                                spec.wire(),
+                                new ThrottledRequestQueue(0)),
                         Runnable::run,
                         new KafkaReceiver.Environment(
                                 clients, nanoClock(kafka), maxMetadataLength));

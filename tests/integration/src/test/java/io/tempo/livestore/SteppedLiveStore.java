@@ -34,7 +34,7 @@ public final class SteppedLiveStore implements AutoCloseable {
                         clock,
                         new SimpleMeterRegistry(),
                         LiveStore.Seams.real(settings, false),
-                        new StoreMode.Alone());
+                        new LiveStoreMode.Alone());
         store.start();
         assertThat(store.awaitIdle(LiveStoreKit.LONG)).isTrue();
     }

@@ -75,7 +75,7 @@ public final class MachineInterceptors {
         return 0;
     }
 
-    @Intercepts(value = "java.lang.System", in = "io.tempo.core.model.SizeSettings")
+    @Intercepts(value = "java.lang.System", in = "io.tempo.core.model.SizeThresholds")
     public static String getProperty(String name) {
         return Simulation.active().size(name.substring(name.lastIndexOf('.') + 1));
     }

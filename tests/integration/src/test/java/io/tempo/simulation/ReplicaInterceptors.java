@@ -4,9 +4,9 @@ import io.grpc.stub.AbstractStub;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.PeerCalls;
-import io.tempo.core.peers.PeerTimes;
+import io.tempo.core.peers.PeerTimings;
 import io.tempo.core.peers.PushOutcome;
-import io.tempo.livestore.bucketlog.LogPacing;
+import io.tempo.livestore.bucketlog.LogWriteScheduling;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -38,9 +38,10 @@ public final class ReplicaInterceptors {
         return CompletableFuture.completedFuture(calls.push(member, tenant, request).join());
     }
 
-    @Intercepts("io.tempo.livestore.bucketlog.LogPacing")
-    public static LogPacing every(Duration interval) {
-        return new LogPacing(interval, LogPacing.every(interval).stall(), Runnable::run, 1);
+    @Intercepts("io.tempo.livestore.bucketlog.LogWriteScheduling")
+    public static LogWriteScheduling every(Duration interval) {
+        return new LogWriteScheduling(
+                interval, LogWriteScheduling.every(interval).stall(), Runnable::run, 1);
     }
 
     /** Only time can end this wait, because the caller itself makes all writes. */
@@ -53,8 +54,8 @@ public final class ReplicaInterceptors {
     }
 
     /** A busy machine must not make a running replica unreachable. */
-    @Intercepts("io.tempo.core.peers.PeerTimes")
-    public static Duration patience(PeerTimes times) {
+    @Intercepts("io.tempo.core.peers.PeerTimings")
+    public static Duration patience(PeerTimings times) {
         return Coroutine.HANG;
     }
 

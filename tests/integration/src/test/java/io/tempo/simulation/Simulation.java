@@ -75,8 +75,8 @@ public final class Simulation implements AutoCloseable {
      *
      * @param seed of the IDs that the product draws
      * @param start at least two years in the past
-     * @param sizes the {@code SizeSettings} that differ from their defaults. The product reads each
-     *     once, so all simulations of a test class need the same
+     * @param sizes the {@code SizeThresholds} that differ from their defaults. The product reads
+     *     each once, so all simulations of a test class need the same
      */
     public Simulation(long seed, Instant start, Map<String, Integer> sizes) throws IOException {
         if (!"simulation".equals(getClass().getClassLoader().getName())) {

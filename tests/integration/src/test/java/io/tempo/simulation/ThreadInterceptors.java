@@ -60,7 +60,7 @@ public final class ThreadInterceptors {
     /**
      * Status reports are sent without waiting, so they would arrive in the midst of later steps.
      */
-    @Intercepts(value = "io.tempo.app.process.StatusPart", member = "start")
+    @Intercepts(value = "io.tempo.app.process.ClusterStatusModule", member = "start")
     public static void withoutStatusReports(Object part) {}
 
     /** A replica that was taken over closes the tasks of its former live-store, and goes on. */
@@ -205,7 +205,7 @@ public final class ThreadInterceptors {
     }
 
     /** A worker polls every second, and at once after a job. */
-    @Intercepts("io.tempo.backend.worker.JobPolls")
+    @Intercepts("io.tempo.backend.worker.JobPollScheduler")
     public static boolean awaitTurn(Object polls) {
         Coroutine worker = Coroutine.current();
         worker.yieldFor(worker.takeProgress() ? Duration.ZERO : SECOND);

@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
  * <p>A span is merged several times in its first hour, so a block is indexed only when its window
  * has closed, the tenant has gone quiet, or it is too large to be merged again soon. While a day's
  * blocks still change, they get partial day files. One file replaces these when the day closes, and
- * again once its blocks are final. Large blocks have files of their own: see {@link GroupPlanner}.
+ * again once its blocks are final. Large blocks have files of their own: see {@link
+ * IndexGroupPlanner}.
  */
 final class IndexPlanner {
 
@@ -53,7 +54,7 @@ final class IndexPlanner {
     private static final int FIRST_PARTIAL_BLOCKS = 4;
 
     private final TenantId tenant;
-    private final Compaction compaction;
+    private final UpcomingBlockChanges compaction;
     private final Duration quiet;
 
     /** For each day, a hash of the block IDs that were last consolidated into one day file. */
@@ -79,7 +80,7 @@ final class IndexPlanner {
      *
      * @param quiet the tenant counts as idle if its last block ended this long ago
      */
-    IndexPlanner(TenantId tenant, Compaction compaction, Duration quiet) {
+    IndexPlanner(TenantId tenant, UpcomingBlockChanges compaction, Duration quiet) {
         this.tenant = tenant;
         this.compaction = compaction;
         this.quiet = quiet;
@@ -178,7 +179,8 @@ final class IndexPlanner {
             return isQuiet
                     || MergeLimits.isLarge(block)
                     || window.toSeconds() == 0
-                    || windowOf(block.endTime()) < windowOf(state.now.minus(Compaction.LATE));
+                    || windowOf(block.endTime())
+                            < windowOf(state.now.minus(UpcomingBlockChanges.LATE));
         }
 
         Optional<BlockJob> blockJob(List<BlockMeta> ofDay) {
@@ -200,10 +202,10 @@ final class IndexPlanner {
         Optional<BlockJob> groupJob(LocalDate day, List<BlockMeta> ofDay) {
             List<IndexEntry> lasting =
                     filesOf(day).stream()
-                            .filter(file -> !TenantFiles.isExpiring(file, state.blocks))
+                            .filter(file -> !TenantIndexFiles.isExpiring(file, state.blocks))
                             .toList();
             List<BlockMeta> group =
-                    new GroupPlanner(lasting, expiredUntil)
+                    new IndexGroupPlanner(lasting, expiredUntil)
                             .next(
                                     ofDay.stream().filter(MergeLimits::isLarge).toList(),
                                     block -> isIndexed(block) && isFree(block),

@@ -79,7 +79,7 @@ public final class IndexScheduler {
             IndexStore store,
             BlockList blocks,
             BlockSizes sizes,
-            Compaction compaction,
+            UpcomingBlockChanges compaction,
             Clocks clocks,
             Duration quiet,
             Duration silence) {}

@@ -36,7 +36,7 @@ final class TenantIndexing {
 
     private final TenantId tenant;
     private final IndexScheduler.Parts parts;
-    private final TenantFiles files;
+    private final TenantIndexFiles files;
     private final IndexPlanner planner;
 
     /** The input blocks of running jobs. A block is in at most one job. */
@@ -47,7 +47,7 @@ final class TenantIndexing {
     TenantIndexing(TenantId tenant, IndexScheduler.Parts parts) {
         this.tenant = tenant;
         this.parts = parts;
-        this.files = new TenantFiles(tenant, parts.store());
+        this.files = new TenantIndexFiles(tenant, parts.store());
         this.planner = new IndexPlanner(tenant, parts.compaction(), parts.quiet());
     }
 

@@ -67,7 +67,7 @@ final class AwaitedLiveStores {
     private boolean isLost(Holder holder) {
         return !holder.isRunning()
                 && lookedNanos - silentSinceNanos.get(holder.name())
-                        >= OtherProcesses.SILENCE.toNanos();
+                        >= OtherProcessReports.SILENCE.toNanos();
     }
 
     /** Names a live-store that has not confirmed, a silent one first. */

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.RedactionSelectors;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateJson;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
  * and refreshes its block list. For one thread.
  *
  * <p>Every {@code -target=all} process has an entry in the shared state, under {@value #KEY}. A
- * process without the lease reports its progress there, and {@link OtherProcesses} reads it.
+ * process without the lease reports its progress there, and {@link OtherProcessReports} reads it.
  */
 public final class LocalRedactions {
 
@@ -146,7 +146,7 @@ public final class LocalRedactions {
      * After any other, a retry must not bring a trace back.
      */
     private boolean deletesAll(Redaction redaction) throws IOException {
-        return new RedactionSelectors(context.store().objects())
+        return new RedactionSelectorStore(context.store().objects())
                 .get(redaction)
                 .filter(traces -> traces.keepLaterSpans() && traces.query() != null)
                 .filter(traces -> traces.from() == null && traces.to() == null)
@@ -184,7 +184,7 @@ public final class LocalRedactions {
     }
 
     /** Adds this process to the shared state, if it is not there. */
-    public void register(Redactions.State state, JsonNode document) throws IOException {
+    public void register(RedactionManager.State state, JsonNode document) throws IOException {
         ProcessNames names = ProcessNames.of(context);
         Optional<String> own = names.own();
         if (own.isPresent() && !document.path(KEY).has(own.get())) {
@@ -197,7 +197,7 @@ public final class LocalRedactions {
     }
 
     /** Removes the entries of instances whose spans others have taken over; for the holder. */
-    public void dropObsolete(Redactions.State state, JsonNode document) throws IOException {
+    public void dropObsolete(RedactionManager.State state, JsonNode document) throws IOException {
         ProcessNames names = ProcessNames.of(context);
         List<String> obsolete =
                 document.path(KEY)
@@ -213,7 +213,7 @@ public final class LocalRedactions {
     }
 
     /** Removes this process from the shared state, so that no redaction waits for it. */
-    public void deregister(Redactions.State state) throws IOException {
+    public void deregister(RedactionManager.State state) throws IOException {
         Optional<String> own = ProcessNames.of(context).own();
         if (own.isPresent()) {
             state.change(stored -> stored.withObjectProperty(KEY).remove(own.get()));
@@ -221,7 +221,7 @@ public final class LocalRedactions {
     }
 
     /** Advances all open redactions and publishes the progress; for a process without the lease. */
-    public void report(Redactions.State state) throws IOException {
+    public void report(RedactionManager.State state) throws IOException {
         Optional<String> own = ProcessNames.of(context).own();
         if (own.isEmpty()) {
             return;

@@ -1,7 +1,7 @@
 package io.tempo.backend.scheduler.redaction;
 
-import io.tempo.backend.redaction.Instances;
-import io.tempo.backend.redaction.Instances.Instance;
+import io.tempo.backend.redaction.ReplicaSnapshot;
+import io.tempo.backend.redaction.ReplicaSnapshot.Instance;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.storage.ObjectStore;
 
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *
  * @param disk this process's host and path
  */
-record ProcessNames(String disk, Optional<Instances> instances) {
+record ProcessNames(String disk, Optional<ReplicaSnapshot> instances) {
     private static final Pattern INSTANCE =
             Pattern.compile(
                     "(\\S+) \\(incarnation " + ObjectStore.UUID_REGEX + ", log: (local|bucket)\\)");
@@ -65,7 +65,7 @@ record ProcessNames(String disk, Optional<Instances> instances) {
             return Standing.COVERED;
         }
         Matcher instance = INSTANCE.matcher(name);
-        if (!instances.map(Instances::isComplete).orElse(false)
+        if (!instances.map(ReplicaSnapshot::isComplete).orElse(false)
                 || !instance.matches()
                 || members().contains(name)) {
             return Standing.AWAITED;

@@ -4,9 +4,9 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toSet;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -31,9 +31,9 @@ import java.util.Set;
 final class RedactedPins {
 
     private final PinStore pins;
-    private final RedactionSelectors selectors;
+    private final RedactionSelectorStore selectors;
     private final TenantId tenant;
-    private final TraceSelector traces;
+    private final RedactionSelector traces;
 
     /** Whether the pins of a trace match, so that a retry reads only those that have failed. */
     private final Map<List<Pin>, Boolean> verdicts = new HashMap<>();
@@ -45,9 +45,9 @@ final class RedactedPins {
      */
     record Found(List<TraceId> traces, List<String> unreadable) {}
 
-    RedactedPins(BlockStore store, TenantId tenant, TraceSelector traces) {
+    RedactedPins(BlockStore store, TenantId tenant, RedactionSelector traces) {
         this.pins = store.pins();
-        this.selectors = new RedactionSelectors(store.objects());
+        this.selectors = new RedactionSelectorStore(store.objects());
         this.tenant = tenant;
         this.traces = traces;
     }

@@ -1,9 +1,9 @@
 package io.tempo.backend.scheduler.redaction;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.backend.scheduler.retention.OpenRedactions;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
@@ -37,7 +37,7 @@ public final class RedactionQueue implements OpenRedactions {
     private final RedactionRun.Parts parts;
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
-    private final RedactionSelectors selectors;
+    private final RedactionSelectorStore selectors;
     private final Map<UUID, RedactionRun> runs = new ConcurrentHashMap<>();
 
     /** A job that a redaction needs. */
@@ -47,7 +47,7 @@ public final class RedactionQueue implements OpenRedactions {
         this.parts = parts;
         this.stateStore = parts.stateStore();
         this.context = parts.context();
-        this.selectors = new RedactionSelectors(context.store().objects());
+        this.selectors = new RedactionSelectorStore(context.store().objects());
     }
 
     /**
@@ -167,7 +167,7 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private void begin(Redaction redaction) throws IOException {
-        TraceSelector traces = selectors.get(redaction).orElse(null);
+        RedactionSelector traces = selectors.get(redaction).orElse(null);
         if (traces == null) {
             fail(redaction, "its ids or its query are missing from the store; submit it again");
             return;
@@ -206,7 +206,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     private void deleteOwnObjects(Redaction redaction) throws IOException {
         deleteLists(redaction);
-        new EarlierBlocks(context.store().objects(), redaction).delete();
+        new PreRedactionBlocks(context.store().objects(), redaction).delete();
         selectors.delete(redaction);
     }
 

@@ -4,11 +4,11 @@ import com.google.common.collect.Comparators;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.FoundTraces;
-import io.tempo.backend.job.TraceList;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
+import io.tempo.backend.job.TraceIdListFile;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.Search;
-import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.backend.scheduler.index.IndexScheduler;
 import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
@@ -79,7 +79,7 @@ public final class RedactionRun {
     private final SchedulerContext context;
     private final UUID id;
     private final TenantId tenant;
-    private final TraceSelector traces;
+    private final RedactionSelector traces;
 
     /** Blocks that the current step is done with: searched, or without the traces. */
     private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
@@ -91,7 +91,7 @@ public final class RedactionRun {
     private int gaps;
 
     /** Stays empty and incomplete unless the redaction has {@code keepLaterSpans}. */
-    private final EarlierBlocks earlier;
+    private final PreRedactionBlocks earlier;
 
     /** Whether the block list was refreshed after all recent spans were stored. */
     private volatile boolean settled;
@@ -130,11 +130,11 @@ public final class RedactionRun {
             BlockDeleter deleter,
             IndexScheduler indexes,
             LocalRedactions local,
-            OtherProcesses others,
+            OtherProcessReports others,
             BlockListRefresh refresh,
             JobLock jobLock) {}
 
-    RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) throws IOException {
+    RedactionRun(Parts parts, Redaction redaction, RedactionSelector traces) throws IOException {
         this.parts = parts;
         this.stateStore = parts.stateStore();
         this.context = parts.context();
@@ -142,7 +142,7 @@ public final class RedactionRun {
         this.tenant = redaction.tenant();
         this.traces = traces;
         this.pins = new RedactedPins(context.store(), tenant, traces);
-        this.earlier = new EarlierBlocks(context.store().objects(), redaction);
+        this.earlier = new PreRedactionBlocks(context.store().objects(), redaction);
         if (traces.keepLaterSpans()) {
             earlier.load();
             if (redaction.hidden() != null && !earlier.isComplete()) {
@@ -199,7 +199,7 @@ public final class RedactionRun {
     /** The job that a block needs in the current step. */
     BlockJob.Operation operation(Redaction redaction, BlockMeta block) throws IOException {
         if (isSearching(redaction) || unsearched.contains(block.blockId())) {
-            TraceSelector selector = selectorFor(block, redaction);
+            RedactionSelector selector = selectorFor(block, redaction);
             List<BlockMeta> all =
                     selector.needsWholeTraces()
                             ? parts.expired().withLive(tenant, context.blocks().blocks(tenant))
@@ -211,7 +211,7 @@ public final class RedactionRun {
     }
 
     /** Older blocks keep the plain selector, since a sender's clock may date a trace later. */
-    private TraceSelector selectorFor(BlockMeta block, Redaction redaction) {
+    private RedactionSelector selectorFor(BlockMeta block, Redaction redaction) {
         Instant until = redaction.searchedUntil();
         return until != null && block.endTime().isAfter(until) ? traces.until(until) : traces;
     }
@@ -313,7 +313,7 @@ public final class RedactionRun {
         }
         if (!found.traces().isEmpty()) {
             UUID list = UUID.randomUUID();
-            TraceList.write(context.store().objects(), tenant, list, found.traces());
+            TraceIdListFile.write(context.store().objects(), tenant, list, found.traces());
             change(r -> r.withList(list, found.traces().size()));
         }
         unreadablePins = found.unreadable();
@@ -478,7 +478,7 @@ public final class RedactionRun {
             change(Redaction::asErased);
             return;
         }
-        int distinct = new RedactionSelectors(context.store().objects()).countFound(redaction);
+        int distinct = new RedactionSelectorStore(context.store().objects()).countFound(redaction);
         change(r -> r.withFound(distinct - r.found()).asErased());
     }
 

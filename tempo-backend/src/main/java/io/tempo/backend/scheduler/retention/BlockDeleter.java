@@ -53,14 +53,14 @@ public final class BlockDeleter {
      * readable copy of their spans.
      */
     public List<CompactedBlock> obsolete(TenantId tenant) throws IOException {
-        FailedBlocks failed = new FailedBlocks();
+        RetentionFailures failed = new RetentionFailures();
         List<CompactedBlock> obsolete = obsolete(tenant, failed);
         failed.report();
         return obsolete;
     }
 
     /** As {@link #obsolete(TenantId)}, but leaves out the blocks whose markers are unreadable. */
-    List<CompactedBlock> obsolete(TenantId tenant, FailedBlocks failed) throws IOException {
+    List<CompactedBlock> obsolete(TenantId tenant, RetentionFailures failed) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
         TenantBlocks blocks = known.blocks();
         forgetRemovedMarks(tenant, blocks);
@@ -116,7 +116,7 @@ public final class BlockDeleter {
      *     successors of failed ones
      */
     public void delete(TenantId tenant, List<CompactedBlock> blocks) throws IOException {
-        FailedBlocks failed = new FailedBlocks();
+        RetentionFailures failed = new RetentionFailures();
         delete(tenant, blocks.stream().map(CompactedBlock::meta).toList(), failed);
         failed.report();
     }
@@ -126,7 +126,8 @@ public final class BlockDeleter {
      *
      * @return bytes deleted
      */
-    long delete(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed) throws IOException {
+    long delete(TenantId tenant, List<BlockMeta> blocks, RetentionFailures failed)
+            throws IOException {
         record(tenant, blocks, failed);
         // Delete inputs first, so that no successor markers remain to be removed later.
         Map<Integer, List<BlockMeta>> byLevel =
@@ -151,7 +152,7 @@ public final class BlockDeleter {
      * Records the IDs of deleted level-0 blocks, since only those can be uploaded again under the
      * same ID.
      */
-    private void record(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed)
+    private void record(TenantId tenant, List<BlockMeta> blocks, RetentionFailures failed)
             throws IOException {
         List<UUID> received =
                 blocks.stream()

@@ -33,13 +33,13 @@ final class DeletionBatch {
     private final ExpiredBlocks expired;
     private final TenantId tenant;
     private final BlockStore store;
-    private final Successors successors;
+    private final BlockSuccessors successors;
     private final int concurrency;
 
     /** The blocks that have passed all steps so far. */
     private final Map<UUID, Folder> folders = new ConcurrentHashMap<>();
 
-    private final FailedBlocks failed;
+    private final RetentionFailures failed;
 
     /** A block with its successor and its stored objects. */
     private record Folder(BlockMeta block, Optional<UUID> successor, List<ObjectInfo> objects) {
@@ -61,14 +61,14 @@ final class DeletionBatch {
             SchedulerContext context,
             ExpiredBlocks expired,
             TenantId tenant,
-            FailedBlocks failed) {
+            RetentionFailures failed) {
         this.failed = failed;
         this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
         this.tenant = tenant;
         this.store = context.store();
-        this.successors = new Successors(context);
+        this.successors = new BlockSuccessors(context);
         this.concurrency = context.settings().retentionConcurrency();
     }
 
@@ -119,10 +119,10 @@ final class DeletionBatch {
                 folders.values().stream()
                         .filter(folder -> folder.successor.isPresent())
                         .collect(Collectors.groupingBy(folder -> folder.successor.orElseThrow()));
-        Map<UUID, Successors.Presence> found = new ConcurrentHashMap<>();
+        Map<UUID, BlockSuccessors.Presence> found = new ConcurrentHashMap<>();
         forEach(inputs.keySet(), id -> id, id -> found.put(id, successors.presence(tenant, id)));
         inputs.forEach((successor, linked) -> {
-            Successors.Presence presence = found.get(successor);
+            BlockSuccessors.Presence presence = found.get(successor);
             for (Folder folder : linked) {
                 if (presence == null
                         || !successors.allowDeleting(tenant, folder.id(), successor, presence)) {

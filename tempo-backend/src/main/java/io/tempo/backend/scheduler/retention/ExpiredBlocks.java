@@ -52,7 +52,7 @@ public final class ExpiredBlocks {
     private final SchedulerContext context;
     private final BlockStore store;
     private final JobLock jobLock;
-    private final Successors successors;
+    private final BlockSuccessors successors;
 
     /** Caches the markers of compacted blocks; empty for a block without one. */
     private final Map<TenantId, Map<UUID, Optional<Expiry>>> markers = new ConcurrentHashMap<>();
@@ -87,7 +87,7 @@ public final class ExpiredBlocks {
         this.context = context;
         this.store = context.store();
         this.jobLock = jobLock;
-        this.successors = new Successors(context);
+        this.successors = new BlockSuccessors(context);
     }
 
     private Map<UUID, Optional<Expiry>> markers(TenantId tenant) {
@@ -101,14 +101,15 @@ public final class ExpiredBlocks {
 
     /** The expired blocks among a snapshot of the tenant's blocks. */
     public List<Expired> of(TenantId tenant, TenantBlocks blocks) throws IOException {
-        FailedBlocks failed = new FailedBlocks();
+        RetentionFailures failed = new RetentionFailures();
         List<Expired> expired = of(tenant, blocks, failed);
         failed.report();
         return expired;
     }
 
     /** As {@link #of(TenantId, TenantBlocks)}, without the blocks whose markers are unreadable. */
-    List<Expired> of(TenantId tenant, TenantBlocks blocks, FailedBlocks failed) throws IOException {
+    List<Expired> of(TenantId tenant, TenantBlocks blocks, RetentionFailures failed)
+            throws IOException {
         Map<UUID, CompactedBlock> candidates = new HashMap<>();
         for (CompactedBlock block : blocks.compacted()) {
             if (!blocks.isReplaced(block.meta().blockId())) {
@@ -135,14 +136,14 @@ public final class ExpiredBlocks {
 
     /** The live and the expired blocks of a snapshot: all that queries read or may read again. */
     public List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks) throws IOException {
-        FailedBlocks failed = new FailedBlocks();
+        RetentionFailures failed = new RetentionFailures();
         List<BlockMeta> all = withLive(tenant, blocks, failed);
         failed.report();
         return all;
     }
 
     /** As {@link #withLive(TenantId, TenantBlocks)}, without blocks with unreadable markers. */
-    List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, FailedBlocks failed)
+    List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, RetentionFailures failed)
             throws IOException {
         Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
         of(tenant, blocks, failed).forEach(block -> all.add(block.meta()));
@@ -217,7 +218,7 @@ public final class ExpiredBlocks {
             return;
         }
         TenantListing listing = TenantListing.of(store.objects(), tenant);
-        FailedBlocks failed = new FailedBlocks();
+        RetentionFailures failed = new RetentionFailures();
         for (UUID block : IncompleteBlocks.suspects(listing, known.blocks())) {
             failed.attempt(block, () -> withdrawIfIncomplete(tenant, block));
         }

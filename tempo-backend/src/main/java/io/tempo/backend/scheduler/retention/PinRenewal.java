@@ -12,7 +12,7 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.otlp.TraceEncoder;
-import io.tempo.core.search.TraceHeadline;
+import io.tempo.core.search.TraceSummaryLine;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.core.storage.pins.Pin;
@@ -297,7 +297,7 @@ public final class PinRenewal {
             return;
         }
         // The root span is often among the later ones.
-        description.get().setAll(TraceHeadline.of(pin.trace(), trace));
+        description.get().setAll(TraceSummaryLine.of(pin.trace(), trace));
         long limit = context.policy().apply(pin.tenant()).maxPinBytes();
         long used = Pin.counted(store.list(pin.tenant())).stream().mapToLong(Pin::bytes).sum();
         stateStore.check();

@@ -1,8 +1,8 @@
 package io.tempo.backend.scheduler.retention;
 
 import io.tempo.backend.job.ExpiredTraces;
+import io.tempo.backend.scheduler.state.BlockExpiry;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.RetentionState;
 import io.tempo.backend.scheduler.state.RetentionState.Cause;
@@ -11,10 +11,10 @@ import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,12 +56,14 @@ public final class RetentionHolds {
     private static final String CHANGED_QUERIES =
             "trace_retention may match other traces than in version ";
 
-    /** The last version with each earlier {@linkplain ChangedQueries revision of TraceQL}. */
+    /**
+     * The last version with each earlier {@linkplain QuerySemanticsRevision revision of TraceQL}.
+     */
     private static final List<String> LAST_VERSIONS = List.of("0.11", "0.13");
 
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
-    private final ClockWatch clock;
+    private final ClockJumpDetector clock;
 
     /**
      * The monotonic time of the last recorded pass, or of acquiring the lease if there was none.
@@ -73,7 +75,7 @@ public final class RetentionHolds {
     public RetentionHolds(SchedulerStateStore stateStore, SchedulerContext context) {
         this.stateStore = stateStore;
         this.context = context;
-        this.clock = new ClockWatch(context.clocks());
+        this.clock = new ClockJumpDetector(context.clocks());
         this.recordedAt = context.clocks().nanos();
         this.countedAt = recordedAt;
     }
@@ -90,7 +92,7 @@ public final class RetentionHolds {
      * Describes a tenant's retention settings. The text is stored, and compared to detect changes.
      */
     String describe(CompactionPolicy policy) {
-        return RecordedPolicy.describe(policy, context.settings().maxBytes());
+        return RetentionPolicyText.describe(policy, context.settings().maxBytes());
     }
 
     /**
@@ -180,7 +182,7 @@ public final class RetentionHolds {
                 policies.put(tenant.id().value(), policy);
             }
             if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
-                if (before.queryRevision() < ChangedQueries.OF_0_13) {
+                if (before.queryRevision() < QuerySemanticsRevision.OF_0_13) {
                     holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
                 }
                 holdForChangedQueries(tenant, before.queryRevision()).ifPresent(holds::add);
@@ -248,7 +250,7 @@ public final class RetentionHolds {
         return previous != null
                 && !state().isNew(tenant)
                 && state().holds(tenant).stream().noneMatch(h -> policy.equals(h.shortenedFrom()))
-                && RecordedPolicy.shortens(previous, policy);
+                && RetentionPolicyText.shortens(previous, policy);
     }
 
     private boolean isLatestHold(TenantId tenant, String detail) {
@@ -321,7 +323,7 @@ public final class RetentionHolds {
      * so they are not logged.
      */
     private static List<Integer> changedRules(RetentionPlan.Tenant tenant, int revision) {
-        List<Limits.TraceRetention> rules = tenant.policy().retention().traces();
+        List<OverrideLimits.TraceRetention> rules = tenant.policy().retention().traces();
         return IntStream.rangeClosed(1, rules.size())
                 .filter(position ->
                         ExpiredTraces.hasChangedSince(revision, rules.get(position - 1).query()))
@@ -386,7 +388,7 @@ public final class RetentionHolds {
         }
         List<BlockMeta> affected = new ArrayList<>();
         for (BlockMeta block : tenant.live()) {
-            Lifetime lifetime = tenant.policy().retention().of(block, state().since());
+            BlockExpiry lifetime = tenant.policy().retention().of(block, state().since());
             if (!plan.keeps(block) || lifetime.lastExpiry(to).filter(from::isBefore).isPresent()) {
                 affected.add(block);
             }
@@ -456,7 +458,7 @@ public final class RetentionHolds {
 
     private boolean isStillShortened(RetentionPlan.Tenant tenant, Hold hold) {
         return hold.shortenedFrom() != null
-                && RecordedPolicy.shortens(hold.shortenedFrom(), describe(tenant.policy()));
+                && RetentionPolicyText.shortens(hold.shortenedFrom(), describe(tenant.policy()));
     }
 
     /**

@@ -42,7 +42,7 @@ public final class RetentionPlan {
             CompactionPolicy policy,
             List<BlockMeta> live,
             List<Expired> expired,
-            FailedBlocks failed) {
+            RetentionFailures failed) {
 
         /** Live and expired blocks. A block whose rename was interrupted is both. */
         Set<BlockMeta> blocks() {

@@ -1,7 +1,7 @@
 package io.tempo.backend.scheduler.state;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -50,8 +50,8 @@ public record RetentionPolicy(
      *
      * @param since as {@link RetentionState#since}
      */
-    public Lifetime of(BlockMeta block, Instant since) {
-        return new Lifetime(
+    public BlockExpiry of(BlockMeta block, Instant since) {
+        return new BlockExpiry(
                 block.endTime(), isSpared(block, since) ? Duration.ZERO : blocks, traces);
     }
 

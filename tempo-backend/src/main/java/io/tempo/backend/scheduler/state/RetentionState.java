@@ -2,7 +2,7 @@ package io.tempo.backend.scheduler.state;
 
 import io.tempo.backend.scheduler.retention.RetentionHolds;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -22,8 +22,8 @@ import java.util.UUID;
  *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
  * @param tenants those of the store in that pass; null if it did not record them, as up to 0.13
  * @param holds oldest first
- * @param queryRevision the {@linkplain ChangedQueries revision of TraceQL} in that pass; 0 before
- *     the first, and up to version 0.11
+ * @param queryRevision the {@linkplain QuerySemanticsRevision revision of TraceQL} in that pass; 0
+ *     before the first, and up to version 0.11
  */
 public record RetentionState(
         Instant since,
@@ -94,7 +94,7 @@ public record RetentionState(
 
     /** Whether a pass has started the holds that the upgrade to this version needs. */
     public boolean isUpgraded() {
-        return queryRevision >= ChangedQueries.REVISION;
+        return queryRevision >= QuerySemanticsRevision.REVISION;
     }
 
     /** Whether a tenant is known to have appeared since the last pass. */
@@ -118,7 +118,7 @@ public record RetentionState(
     public RetentionState withPass(
             Instant time, Map<String, String> newPolicies, Set<TenantId> newTenants) {
         return new RetentionState(
-                since, time, newPolicies, newTenants, holds, ChangedQueries.REVISION);
+                since, time, newPolicies, newTenants, holds, QuerySemanticsRevision.REVISION);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {

@@ -9,7 +9,7 @@ import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -33,7 +33,7 @@ public record SchedulerContext(
         Clocks clocks,
         SchedulerMetrics metrics,
         RecentSpans recent,
-        Disk disk,
+        DiskCapacity disk,
         String process) {
 
     private static final Duration QUIET = Duration.ofMinutes(2);
@@ -67,8 +67,8 @@ public record SchedulerContext(
                 new SchedulerMetrics(registry),
                 recent,
                 storage.backend() == StorageBackend.LOCAL
-                        ? Disk.of(storage.local().path())
-                        : Disk.ENDLESS,
+                        ? DiskCapacity.of(storage.local().path())
+                        : DiskCapacity.ENDLESS,
                 HostName.get()
                         + ":"
                         + config.liveStore().wal().path().toAbsolutePath().normalize());

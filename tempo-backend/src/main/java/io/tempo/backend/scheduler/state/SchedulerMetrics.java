@@ -8,7 +8,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.LastSuccessfulJobs;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -37,9 +37,9 @@ public final class SchedulerMetrics {
     public final Counter deleted;
 
     // For the cluster status.
-    public final Outcomes compaction;
-    public final Outcomes retentionPasses;
-    public final Outcomes redaction;
+    public final OutcomeCounter compaction;
+    public final OutcomeCounter retentionPasses;
+    public final OutcomeCounter redaction;
 
     public SchedulerMetrics(MeterRegistry registry) {
         this.registry = registry;
@@ -53,9 +53,9 @@ public final class SchedulerMetrics {
         this.markedForDeletion = registry.counter("tempodb_retention_marked_for_deletion_total");
         this.restored = registry.counter("tempodb_retention_restored_total");
         this.deleted = registry.counter("tempodb_retention_deleted_total");
-        this.compaction = Outcomes.addTask("compaction", registry);
-        this.retentionPasses = Outcomes.addTask("retention", registry);
-        this.redaction = Outcomes.addTask("redaction", registry);
+        this.compaction = OutcomeCounter.addTask("compaction", registry);
+        this.retentionPasses = OutcomeCounter.addTask("retention", registry);
+        this.redaction = OutcomeCounter.addTask("redaction", registry);
     }
 
     public MeterRegistry registry() {
@@ -182,7 +182,7 @@ public final class SchedulerMetrics {
     /** Resets the gauges and ends the failures after the lease was lost. */
     public void idle() {
         gauges.values().forEach(value -> value.set(0));
-        List.of(compaction, retentionPasses, redaction).forEach(Outcomes::succeeded);
+        List.of(compaction, retentionPasses, redaction).forEach(OutcomeCounter::succeeded);
     }
 
     private static <T> int count(List<T> list, Predicate<T> counted) {

@@ -15,7 +15,7 @@ import java.time.Duration;
  *
  * @param limits of merges
  * @param manyBlocks with more live blocks of all tenants, small ones are merged in {@link
- *     WideWindows}
+ *     WideCompactionWindows}
  * @param maxJobsPerTenant merges of a tenant that are planned at a time
  * @param minCycleInterval from one plan to the next
  * @param receivedBlocksInterval how often new blocks of received data join the plan

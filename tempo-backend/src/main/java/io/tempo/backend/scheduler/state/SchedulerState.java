@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public record SchedulerState(
         RetentionState retention,
         List<RunningJob> jobs,
-        List<Commit> commits,
+        List<PendingJobCommit> commits,
         List<BlockFailure> failures,
         List<Redaction> redactions) {
 
@@ -40,7 +40,9 @@ public record SchedulerState(
     }
 
     private SchedulerState copy(
-            List<RunningJob> newJobs, List<Commit> newCommits, List<BlockFailure> newFailures) {
+            List<RunningJob> newJobs,
+            List<PendingJobCommit> newCommits,
+            List<BlockFailure> newFailures) {
         return new SchedulerState(retention, newJobs, newCommits, newFailures, redactions);
     }
 
@@ -63,7 +65,7 @@ public record SchedulerState(
 
     /** Whether a redaction has running jobs or unfinished commits. */
     public boolean hasWorkOf(UUID redaction) {
-        return Stream.concat(jobs.stream(), commits.stream().map(Commit::job))
+        return Stream.concat(jobs.stream(), commits.stream().map(PendingJobCommit::job))
                 .anyMatch(job -> redaction.equals(job.redaction()));
     }
 
@@ -86,7 +88,7 @@ public record SchedulerState(
             busy.addAll(job.inputs());
             busy.add(job.output());
         }
-        for (Commit commit : commits) {
+        for (PendingJobCommit commit : commits) {
             busy.addAll(commit.job().inputs());
             busy.add(commit.job().output());
         }
@@ -116,7 +118,7 @@ public record SchedulerState(
     }
 
     /** A job was done, and its blocks are to be replaced. */
-    public SchedulerState committing(Commit commit) {
+    public SchedulerState committing(PendingJobCommit commit) {
         Set<UUID> inputs = Set.copyOf(commit.job().inputs());
         return copy(
                 without(commit.job()).jobs(),
@@ -124,7 +126,7 @@ public record SchedulerState(
                 without(failures, failure -> inputs.contains(failure.block())));
     }
 
-    public SchedulerState without(Commit commit) {
+    public SchedulerState without(PendingJobCommit commit) {
         UUID job = commit.job().id();
         return copy(jobs, without(commits, other -> other.job().id().equals(job)), failures);
     }

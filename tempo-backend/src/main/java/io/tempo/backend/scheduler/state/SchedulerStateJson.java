@@ -6,11 +6,11 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.redaction.RedactionManager;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.traceql.engine.ChangedQueries;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -41,7 +41,7 @@ public final class SchedulerStateJson {
         ArrayNode jobs = document.putArray("jobs");
         state.jobs().forEach(job -> jobs.add(node(job)));
         ArrayNode commits = document.putArray("commits");
-        for (Commit commit : state.commits()) {
+        for (PendingJobCommit commit : state.commits()) {
             ObjectNode node = commits.addObject();
             node.set("job", node(commit.job()));
             if (commit.block() != null) {
@@ -57,7 +57,7 @@ public final class SchedulerStateJson {
                     .put("until", failure.until().toString())
                     .put("reason", failure.reason());
         }
-        Redactions.write(state.redactions(), document);
+        RedactionManager.write(state.redactions(), document);
     }
 
     private static void write(RetentionState retention, ObjectNode document) {
@@ -70,7 +70,7 @@ public final class SchedulerStateJson {
         }
         node.put("queryRevision", retention.queryRevision());
         // Version 0.13 reads this, and would start a hold without it.
-        node.put("checkedQueries", retention.queryRevision() >= ChangedQueries.OF_0_13);
+        node.put("checkedQueries", retention.queryRevision() >= QuerySemanticsRevision.OF_0_13);
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         if (retention.tenants() != null) {
@@ -109,7 +109,7 @@ public final class SchedulerStateJson {
                 node.path("queryRevision")
                         .asInt(
                                 node.path("checkedQueries").asBoolean()
-                                        ? ChangedQueries.OF_0_13
+                                        ? QuerySemanticsRevision.OF_0_13
                                         : 0));
     }
 
@@ -158,7 +158,7 @@ public final class SchedulerStateJson {
                     list(document.path("jobs"), SchedulerStateJson::job),
                     list(document.path("commits"), SchedulerStateJson::commit),
                     list(document.path("failures"), SchedulerStateJson::failure),
-                    Redactions.read(document));
+                    RedactionManager.read(document));
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new IOException("the scheduler's state is damaged: " + e.getMessage(), e);
         }
@@ -184,12 +184,12 @@ public final class SchedulerStateJson {
                 node.has("redaction") ? id(node, "redaction") : null);
     }
 
-    private static Commit commit(JsonNode node) throws IOException {
+    private static PendingJobCommit commit(JsonNode node) throws IOException {
         BlockMeta block =
                 node.has("block")
                         ? BlockMetaJson.fromJsonNode(node.get("block"), "the block of a commit")
                         : null;
-        return new Commit(job(node.path("job")), block);
+        return new PendingJobCommit(job(node.path("job")), block);
     }
 
     private static BlockFailure failure(JsonNode node) {

@@ -44,15 +44,15 @@ class GroupPlanningTest {
 
     private final BlockStore store =
             new BlockStore(new MemoryObjectStore(), 1 << 20, 1 << 20, new ColumnCache(0));
-    private final TenantFiles files =
-            new TenantFiles(TENANT, new IndexStore(store, 0, List.of(new FactsPart())));
+    private final TenantIndexFiles files =
+            new TenantIndexFiles(TENANT, new IndexStore(store, 0, List.of(new FactsPart())));
     private final IndexPlanner planner = new IndexPlanner(TENANT, new NoMerges(), HOUR);
     private final List<BlockMeta> live = new ArrayList<>();
     private final List<CompactedBlock> expired = new ArrayList<>();
     private Instant now = Instant.parse("2026-01-20T12:30:00Z");
     private long ids;
 
-    private record NoMerges() implements Compaction {
+    private record NoMerges() implements UpcomingBlockChanges {
         @Override
         public Set<UUID> changing(TenantId tenant) {
             return Set.of();

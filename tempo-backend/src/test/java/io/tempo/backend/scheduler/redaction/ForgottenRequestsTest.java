@@ -2,7 +2,7 @@ package io.tempo.backend.scheduler.redaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 
@@ -17,7 +17,8 @@ import java.util.List;
 
 /** Only <i>Delete all traces</i> makes a process forget the requests that it has stored. */
 final class ForgottenRequestsTest {
-    private static final TraceSelector ALL = new TraceSelector(List.of(), "{ }", null, null, true);
+    private static final RedactionSelector ALL =
+            new RedactionSelector(List.of(), "{ }", null, null, true);
 
     private SchedulerKit kit;
     private RedactionKit redactions;
@@ -44,7 +45,8 @@ final class ForgottenRequestsTest {
     void requestsAreForgottenOnlyIfAllTracesAreDeleted(
             String query, boolean keepLaterSpans, Instant from, boolean dryRun, int forgotten)
             throws IOException {
-        redactions.submit(new TraceSelector(List.of(), query, from, null, keepLaterSpans), dryRun);
+        redactions.submit(
+                new RedactionSelector(List.of(), query, from, null, keepLaterSpans), dryRun);
 
         redactions.run();
 

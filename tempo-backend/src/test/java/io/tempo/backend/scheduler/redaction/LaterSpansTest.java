@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
@@ -41,7 +41,8 @@ final class LaterSpansTest {
     }
 
     private void submit(boolean keepLaterSpans) throws IOException {
-        redactions.submit(new TraceSelector(BY_ID.traceIds(), null, null, null, keepLaterSpans));
+        redactions.submit(
+                new RedactionSelector(BY_ID.traceIds(), null, null, null, keepLaterSpans));
     }
 
     private void hide(boolean keepLaterSpans) throws IOException {

@@ -11,7 +11,7 @@ import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
@@ -33,8 +33,8 @@ final class RedactedPinsTest {
 
     private static final TraceId NAMED = BY_ID.traceIds().getFirst();
     private static final TraceId OTHER = new TraceId(0, 2);
-    private static final TraceSelector BY_QUERY =
-            new TraceSelector(List.of(), "{ name = \"secret\" }", null, null);
+    private static final RedactionSelector BY_QUERY =
+            new RedactionSelector(List.of(), "{ name = \"secret\" }", null, null);
 
     /** When each pinned span begins and ends. */
     private static final Instant SPAN_TIME = Instant.parse("2025-06-01T00:00:00Z");
@@ -138,7 +138,7 @@ final class RedactedPinsTest {
         pin(NAMED, "a");
         pin(OTHER, "a");
         Instant from = SPAN_TIME.plusSeconds(isInRange ? -60 : 60);
-        redactions.submit(new TraceSelector(List.of(NAMED), null, from, null));
+        redactions.submit(new RedactionSelector(List.of(NAMED), null, from, null));
 
         finish();
 
@@ -211,7 +211,7 @@ final class RedactedPinsTest {
     void aLatePinStaysOnlyIfItIsCommittedAndLaterSpansAreKept(
             boolean keepLaterSpans, boolean isCommitted, int remaining) throws IOException {
         redactions.blockWithTrace();
-        redactions.submit(new TraceSelector(List.of(NAMED), null, null, null, keepLaterSpans));
+        redactions.submit(new RedactionSelector(List.of(NAMED), null, null, null, keepLaterSpans));
         redactions.run();
         assertThat(redactions.state()).isEqualTo(State.DELETING);
         Pin late = uncommittedPin(NAMED, "a");

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.TraceList;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
+import io.tempo.backend.job.TraceIdListFile;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.redaction.Redactions;
-import io.tempo.backend.scheduler.index.Compaction;
+import io.tempo.backend.redaction.RedactionManager;
 import io.tempo.backend.scheduler.index.IndexScheduler;
+import io.tempo.backend.scheduler.index.UpcomingBlockChanges;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.state.SchedulerContext;
@@ -33,10 +33,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Redactions on a {@link SchedulerKit}. Their jobs read nothing: a test says what they find. */
-final class RedactionKit implements Redactions.State {
+final class RedactionKit implements RedactionManager.State {
 
-    static final TraceSelector BY_ID =
-            new TraceSelector(List.of(new TraceId(0, 1)), null, null, null);
+    static final RedactionSelector BY_ID =
+            new RedactionSelector(List.of(new TraceId(0, 1)), null, null, null);
 
     /** Blocks in which a job finds a trace. */
     final Set<UUID> withTrace = new HashSet<>();
@@ -50,7 +50,7 @@ final class RedactionKit implements Redactions.State {
     private final SchedulerKit kit;
     private UUID id;
 
-    private record NoCompaction() implements Compaction {
+    private record NoCompaction() implements UpcomingBlockChanges {
         @Override
         public Set<UUID> changing(TenantId tenant) {
             return Set.of();
@@ -96,7 +96,7 @@ final class RedactionKit implements Redactions.State {
                                 new BlockDeleter(kit.stateStore, context, expired),
                                 indexes,
                                 local,
-                                new OtherProcesses(kit.stateStore, context),
+                                new OtherProcessReports(kit.stateStore, context),
                                 kit::poll,
                                 kit.jobLock));
     }
@@ -117,13 +117,13 @@ final class RedactionKit implements Redactions.State {
         return block;
     }
 
-    void submit(TraceSelector traces) throws IOException {
+    void submit(RedactionSelector traces) throws IOException {
         submit(traces, false);
     }
 
-    void submit(TraceSelector traces, boolean dryRun) throws IOException {
+    void submit(RedactionSelector traces, boolean dryRun) throws IOException {
         id =
-                new Redactions(this, kit.store.objects(), kit.clock)
+                new RedactionManager(this, kit.store.objects(), kit.clock)
                         .submit(TENANT, traces, dryRun, "test")
                         .id();
     }
@@ -191,7 +191,7 @@ final class RedactionKit implements Redactions.State {
             queue.replaced(List.of(block), output);
         } else {
             UUID list = UUID.randomUUID();
-            TraceList.write(kit.store.objects(), TENANT, list, BY_ID.traceIds());
+            TraceIdListFile.write(kit.store.objects(), TENANT, list, BY_ID.traceIds());
             update(redaction -> redaction.withList(list, 1));
             queue.markClean(id, block);
         }

@@ -6,10 +6,10 @@ import static io.tempo.backend.scheduler.state.SchedulerKit.TENANT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.tempo.backend.redaction.Instances;
-import io.tempo.backend.redaction.Instances.Instance;
 import io.tempo.backend.redaction.RecentSpans.Holder;
 import io.tempo.backend.redaction.Redaction.State;
+import io.tempo.backend.redaction.ReplicaSnapshot;
+import io.tempo.backend.redaction.ReplicaSnapshot.Instance;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.backend.scheduler.state.ScriptedRecentSpans;
@@ -66,14 +66,17 @@ final class RedactionProcessesTest {
 
     private void knowMembers(boolean isComplete, Instance... others) {
         kit.recent.instances =
-                () -> Optional.of(new Instances(Optional.of(SELF), List.of(others), isComplete));
+                () ->
+                        Optional.of(
+                                new ReplicaSnapshot(
+                                        Optional.of(SELF), List.of(others), isComplete));
     }
 
     /** The other process joins as an instance, and registers. */
     private Instance join(String name, boolean hasLocalLog) throws IOException {
         Instance instance = new Instance(name, new UUID(0, 2), hasLocalLog);
         ofOther.instances =
-                () -> Optional.of(new Instances(Optional.of(instance), List.of(SELF), true));
+                () -> Optional.of(new ReplicaSnapshot(Optional.of(instance), List.of(SELF), true));
         other.report(redactions);
         return instance;
     }
@@ -294,7 +297,8 @@ final class RedactionProcessesTest {
 
     @Test
     void anInstanceThatHasNotJoinedHasNoEntry() throws IOException {
-        ofOther.instances = () -> Optional.of(new Instances(Optional.empty(), List.of(), false));
+        ofOther.instances =
+                () -> Optional.of(new ReplicaSnapshot(Optional.empty(), List.of(), false));
 
         other.register(redactions, redactions.read());
         other.report(redactions);

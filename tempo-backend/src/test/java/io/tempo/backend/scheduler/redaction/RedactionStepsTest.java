@@ -11,10 +11,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.FoundTraces;
-import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.job.RedactionSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
-import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.redaction.RedactionSelectorStore;
 import io.tempo.backend.scheduler.state.BlockFailure;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
@@ -46,7 +46,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A redaction examines each block that may have its traces, and reports no step too early. */
 final class RedactionStepsTest {
 
-    private static final TraceSelector BY_QUERY = query("{ name = \"secret\" }");
+    private static final RedactionSelector BY_QUERY = query("{ name = \"secret\" }");
     private static final String DAY_FILE = "@index/tenant/2026-01-02-" + new UUID(0, 0) + ".idx";
 
     private SchedulerKit kit;
@@ -58,8 +58,8 @@ final class RedactionStepsTest {
         redactions = new RedactionKit(kit);
     }
 
-    private static TraceSelector query(String query) {
-        return new TraceSelector(List.of(), query, null, null);
+    private static RedactionSelector query(String query) {
+        return new RedactionSelector(List.of(), query, null, null);
     }
 
     /** Rewrites a block and returns it; the redaction then waits to delete it. */
@@ -120,7 +120,7 @@ final class RedactionStepsTest {
             throws IOException {
         BlockMeta first = kit.block();
         BlockMeta second = kit.block();
-        TraceSelector traces = query("{ } | count() > 1");
+        RedactionSelector traces = query("{ } | count() > 1");
         redactions.submit(traces);
 
         redactions.run();
@@ -138,7 +138,7 @@ final class RedactionStepsTest {
         kit.block(Duration.ofDays(30));
         BlockMeta near = kit.block();
         Instant now = kit.clock.instant();
-        redactions.submit(new TraceSelector(List.of(), "{ }", now.minusSeconds(60), now));
+        redactions.submit(new RedactionSelector(List.of(), "{ }", now.minusSeconds(60), now));
 
         redactions.run();
 
@@ -587,7 +587,7 @@ final class RedactionStepsTest {
     @Test
     void aRedactionWithoutItsSelectorFails() throws IOException {
         redactions.submit(BY_ID);
-        new RedactionSelectors(kit.store.objects()).delete(redactions.redaction());
+        new RedactionSelectorStore(kit.store.objects()).delete(redactions.redaction());
 
         redactions.run();
 

@@ -12,7 +12,7 @@ import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -82,7 +82,7 @@ final class BlockDeleterTest {
     void aBlockWithAnUnreadableMarkerIsNotObsolete() throws IOException {
         kit.fail("get", key(expiredBlock(), BlockFiles.EXPIRED));
 
-        assertThat(deleter.obsolete(TENANT, new FailedBlocks()))
+        assertThat(deleter.obsolete(TENANT, new RetentionFailures()))
                 .extracting(CompactedBlock::meta)
                 .containsExactly(input);
         assertThatIOException().isThrownBy(this::obsolete);
@@ -137,10 +137,10 @@ final class BlockDeleterTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBlockThatCannotBeRecordedIsDeletedOnlyFromAFullDisk(boolean isFull) throws IOException {
-        kit.disk = () -> new Disk.Room(1L << 40, isFull ? 0 : 1L << 30);
+        kit.disk = () -> new DiskCapacity.Room(1L << 40, isFull ? 0 : 1L << 30);
         kit.fail("put", "@deleted/");
 
-        deleter.delete(TENANT, List.of(input), new FailedBlocks());
+        deleter.delete(TENANT, List.of(input), new RetentionFailures());
 
         assertThat(kit.hasData(input)).isEqualTo(!isFull);
     }

@@ -31,7 +31,7 @@ final class ExpiredBlocksTest {
 
     private SchedulerKit kit;
     private ExpiredBlocks expired;
-    private BlockMarker marker;
+    private CompactedBlockMarker marker;
     private BlockMeta block;
 
     @BeforeEach
@@ -44,7 +44,7 @@ final class ExpiredBlocksTest {
     private void restart() {
         SchedulerContext context = kit.context();
         expired = new ExpiredBlocks(kit.stateStore, context, kit.jobLock);
-        marker = new BlockMarker(kit.stateStore, context, expired);
+        marker = new CompactedBlockMarker(kit.stateStore, context, expired);
     }
 
     private List<Expiry> expiries() throws IOException {

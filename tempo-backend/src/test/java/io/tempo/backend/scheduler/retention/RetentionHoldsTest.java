@@ -17,7 +17,7 @@ import io.tempo.backend.scheduler.state.RetentionState.Cause;
 import io.tempo.backend.scheduler.state.RetentionState.Hold;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.model.TenantId;

@@ -15,7 +15,7 @@ final class RetentionKit implements OpenRedactions {
     boolean hasOpenRedaction;
 
     private final SchedulerKit kit;
-    private Retention retention;
+    private RetentionEnforcer retention;
 
     RetentionKit(SchedulerKit kit) {
         this.kit = kit;
@@ -27,7 +27,7 @@ final class RetentionKit implements OpenRedactions {
         SchedulerContext context = kit.context();
         ExpiredBlocks expired = new ExpiredBlocks(kit.stateStore, context, kit.jobLock);
         holds = new RetentionHolds(kit.stateStore, context);
-        retention = new Retention(kit.stateStore, context, expired, holds, this);
+        retention = new RetentionEnforcer(kit.stateStore, context, expired, holds, this);
     }
 
     void run() throws IOException {

@@ -6,12 +6,12 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.config.OverrideLimits.TraceRetention;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.Disk;
+import io.tempo.core.storage.DiskCapacity;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -61,7 +61,7 @@ public final class SchedulerKit {
     public CompactionPolicy policy = keepFor(Duration.ZERO);
 
     public final Map<TenantId, CompactionPolicy> policies = new HashMap<>();
-    public Disk disk = Disk.ENDLESS;
+    public DiskCapacity disk = DiskCapacity.ENDLESS;
     public final ScriptedRecentSpans recent = new ScriptedRecentSpans();
 
     // These take effect in the next context.

@@ -1,7 +1,7 @@
 package io.tempo.backend.scheduler.state;
 
-import io.tempo.backend.redaction.Instances;
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.backend.redaction.ReplicaSnapshot;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
@@ -40,7 +40,7 @@ public final class ScriptedRecentSpans implements RecentSpans {
     public boolean monolithic = true;
 
     /** Asked each time that a redaction looks for other processes. */
-    public Supplier<Optional<Instances>> instances = Optional::empty;
+    public Supplier<Optional<ReplicaSnapshot>> instances = Optional::empty;
 
     @Override
     public String mark(TenantId tenant) throws IOException {
@@ -94,7 +94,7 @@ public final class ScriptedRecentSpans implements RecentSpans {
     }
 
     @Override
-    public Optional<Instances> instances() {
+    public Optional<ReplicaSnapshot> instances() {
         return instances.get();
     }
 

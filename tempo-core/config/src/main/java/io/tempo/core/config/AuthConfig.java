@@ -49,7 +49,7 @@ public record AuthConfig(
 
     /** Reads the block. */
     public static AuthConfig of(Section s) {
-        return Binder.bind(AuthConfig.class, s);
+        return ConfigBinder.bind(AuthConfig.class, s);
     }
 
     /** Whether clients need a token. */

@@ -51,6 +51,6 @@ public record Config(
     }
 
     public static Config of(Section s) {
-        return Binder.bind(Config.class, s);
+        return ConfigBinder.bind(Config.class, s);
     }
 }

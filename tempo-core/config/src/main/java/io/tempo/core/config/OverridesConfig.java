@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param perTenantOverridePeriod between looks at the runtime file
  */
 public record OverridesConfig(
-        Limits defaults,
+        OverrideLimits defaults,
         String perTenantOverrideConfig,
         Duration perTenantOverridePeriod,
         UserOverridesConfig userConfigurableOverrides,

@@ -37,10 +37,11 @@ public record ReceiversConfig(
     private static ReceiversConfig of(
             Section s, String suffix, Map<String, ReceiversConfig> named) {
         return new ReceiversConfig(
-                s.optional("otlp" + suffix).map(one -> Binder.bind(Otlp.class, one)),
-                s.optional("jaeger" + suffix).map(one -> Binder.bind(Jaeger.class, one)),
-                s.optional("zipkin" + suffix).map(one -> Binder.bind(Zipkin.class, one)),
-                s.optional("kafka" + suffix).map(one -> Binder.bind(KafkaReceiverConfig.class, one)),
+                s.optional("otlp" + suffix).map(one -> ConfigBinder.bind(Otlp.class, one)),
+                s.optional("jaeger" + suffix).map(one -> ConfigBinder.bind(Jaeger.class, one)),
+                s.optional("zipkin" + suffix).map(one -> ConfigBinder.bind(Zipkin.class, one)),
+                s.optional("kafka" + suffix)
+                        .map(one -> ConfigBinder.bind(KafkaReceiverConfig.class, one)),
                 named);
     }
 
@@ -55,14 +56,10 @@ public record ReceiversConfig(
     }
 
     /** Receiver {@code otlp}. */
-    public record Otlp(Protocols protocols) {
-
-    }
+    public record Otlp(Protocols protocols) {}
 
     /** The protocols that are on. */
-    public record Protocols(Optional<Grpc> grpc, Optional<OtlpHttp> http) {
-
-    }
+    public record Protocols(Optional<Grpc> grpc, Optional<OtlpHttp> http) {}
 
     /** OTLP over HTTP. */
     public record OtlpHttp(@Inline Http server, String tracesUrlPath, String logsUrlPath) {
@@ -79,9 +76,7 @@ public record ReceiversConfig(
     }
 
     /** Receiver {@code jaeger}. */
-    public record Jaeger(JaegerProtocols protocols) {
-
-    }
+    public record Jaeger(JaegerProtocols protocols) {}
 
     /** The protocols of Jaeger that are on. */
     public record JaegerProtocols(
@@ -95,9 +90,7 @@ public record ReceiversConfig(
      *
      * @param parseStringTags whether tags that look like numbers and booleans become such
      */
-    public record Zipkin(@Inline Http server, boolean parseStringTags) {
-
-    }
+    public record Zipkin(@Inline Http server, boolean parseStringTags) {}
 
     /**
      * A UDP socket.
@@ -114,9 +107,7 @@ public record ReceiversConfig(
             int queueSize,
             int maxPacketSize,
             int workers,
-            int socketBufferSize) {
-
-    }
+            int socketBufferSize) {}
 
     /**
      * A gRPC server.
@@ -194,14 +185,10 @@ public record ReceiversConfig(
             Secret keyPem,
             String clientCaFile,
             String minVersion,
-            List<String> cipherSuites) {
-
-    }
+            List<String> cipherSuites) {}
 
     /** Keep-alive pings, and limits on the life of connections. */
-    public record Keepalive(Optional<ServerParameters> serverParameters) {
-
-    }
+    public record Keepalive(Optional<ServerParameters> serverParameters) {}
 
     /** Zero stands for the library's default. */
     public record ServerParameters(
@@ -209,7 +196,5 @@ public record ReceiversConfig(
             Duration maxConnectionAge,
             Duration maxConnectionAgeGrace,
             Duration time,
-            Duration timeout) {
-
-    }
+            Duration timeout) {}
 }

@@ -12,7 +12,7 @@
  *   <li>Queries: {@code QueryFrontendConfig}, {@code QuerierConfig} and {@code UiConfig}.
  *   <li>Storage: {@code StorageConfig}, with a record for each kind of store, {@code
  *       BackendSchedulerConfig} and {@code BackendWorkerConfig}.
- *   <li>Tenants: {@code OverridesConfig} and {@code Limits}.
+ *   <li>Tenants: {@code OverridesConfig} and {@code OverrideLimits}.
  * </ul>
  */
 package io.tempo.core.config;

@@ -20,7 +20,7 @@ public final class Backoff {
 
     /** Whether to try now; also true if the clock was set back to before the last failure. */
     public boolean isDue(Instant now) {
-        return Intervals.hasPassed(wait, failedAt, now);
+        return IntervalTimer.hasPassed(wait, failedAt, now);
     }
 
     /** Records a failure and returns the wait until the next attempt. */

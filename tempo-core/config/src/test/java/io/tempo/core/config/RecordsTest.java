@@ -2,9 +2,9 @@ package io.tempo.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.config.loader.ConditionalDefaults;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
-import io.tempo.core.config.loader.Profile;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
@@ -39,7 +39,7 @@ class RecordsTest {
     void soDoDefaults() {
         LoadedConfig loaded = ConfigLoader.load(List.of());
         Section section = Section.defaults(Schema.ROOT);
-        Profile.apply(section, Section.defaults(Schema.ROOT), false, false);
+        ConditionalDefaults.apply(section, Section.defaults(Schema.ROOT), false, false);
         assertThat(loaded.config()).isEqualTo(Config.of(section));
     }
 

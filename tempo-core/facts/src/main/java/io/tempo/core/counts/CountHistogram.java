@@ -97,7 +97,7 @@ public final class CountHistogram {
     }
 
     /** Adds the scaled counts of a sample that has the steps of {@code spec}. */
-    void add(CountHistogram sample, CountSpec spec, Expansion expansion) {
+    void add(CountHistogram sample, CountSpec spec, SampleExtrapolation expansion) {
         // Counts are whole numbers. Carrying the remainder over keeps their total right.
         double[] remainder = {0};
         sample.cells.forEach((sampledStep, bin, more) ->

@@ -3,7 +3,7 @@ package io.tempo.core.counts;
 import com.google.common.hash.Hashing;
 
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 
 import java.nio.charset.StandardCharsets;
 
@@ -25,7 +25,7 @@ public record CountKey(
         Kind kind,
         String service,
         String operation,
-        Outcome outcome,
+        TraceOutcome outcome,
         long error,
         long message,
         int variant,
@@ -75,7 +75,7 @@ public record CountKey(
     }
 
     /** Returns a group of traces or of requests, which has no service and no operation. */
-    public static CountKey of(Kind kind, Outcome outcome, int variant, double adjustedCount) {
+    public static CountKey of(Kind kind, TraceOutcome outcome, int variant, double adjustedCount) {
         return new CountKey(kind, "", "", outcome, 0, 0, variant, adjustedCount);
     }
 
@@ -85,7 +85,7 @@ public record CountKey(
                 Kind.ERROR,
                 key.service(),
                 key.operation(),
-                Outcome.FAILED,
+                TraceOutcome.FAILED,
                 hash(key.withOtherMessages().id()),
                 hash(key.message()),
                 0,

@@ -5,7 +5,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.CodedInputStream;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -120,7 +120,7 @@ public final class CountTable {
         for (boolean withErrors : new boolean[] {true, false}) {
             (withErrors ? other : this)
                     .tallies.forEach((stratum, tally) -> {
-                        if (withErrors == (stratum.outcome() != Outcome.NO_ERRORS)) {
+                        if (withErrors == (stratum.outcome() != TraceOutcome.NO_ERRORS)) {
                             both.tally(stratum).add(tally, spec, spec);
                         }
                     });
@@ -141,7 +141,7 @@ public final class CountTable {
     }
 
     /** Adds the scaled counts of a sample, which must have the same time range and steps. */
-    public void add(CountTable sample, Expansion expansion) {
+    public void add(CountTable sample, SampleExtrapolation expansion) {
         if (expansion.isNone()) {
             add(sample);
             return;

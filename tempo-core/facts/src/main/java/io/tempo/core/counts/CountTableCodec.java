@@ -3,7 +3,7 @@ package io.tempo.core.counts;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class CountTableCodec {
                 read(in, CountKey.Kind.values()),
                 in.readString(),
                 in.readString(),
-                read(in, Outcome.values()),
+                read(in, TraceOutcome.values()),
                 in.readUInt64(),
                 in.readUInt64(),
                 in.readUInt32(),

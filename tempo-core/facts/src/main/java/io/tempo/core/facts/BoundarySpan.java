@@ -1,7 +1,7 @@
 package io.tempo.core.facts;
 
 import io.tempo.core.cause.ErrorAnalysis;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 
 /**
  * A span at which two fragments of a split trace may connect. A fragment consists of the spans that
@@ -11,7 +11,7 @@ import io.tempo.core.cause.Outcome;
  * @param id the {@linkplain SpanFacts#shortId short id} of the span
  * @param parentId for an orphan, the short id of its parent; otherwise 0
  * @param second the start of the span, in Unix seconds
- * @param duration a bucket of {@link Durations}
+ * @param duration a bucket of {@link DurationBuckets}
  * @param outcome for an orphan, the outcome of the {@link ErrorAnalysis} on it and its siblings
  * @param cause the index of that verdict's cause among the fragment's errors; -1 if it has none. If
  *     all spans of a fragment are listed as possible parents, the index of the span's own parent
@@ -22,7 +22,7 @@ public record BoundarySpan(
         int parentId,
         long second,
         int duration,
-        Outcome outcome,
+        TraceOutcome outcome,
         ErrorAnalysis.Reach reach,
         int cause) {
     /**
@@ -42,7 +42,7 @@ public record BoundarySpan(
                 0,
                 traces.second(row) + chunk.second(span),
                 chunk.duration(span),
-                Outcome.NO_ERRORS,
+                TraceOutcome.NO_ERRORS,
                 ErrorAnalysis.Reach.OTHER,
                 parent);
     }

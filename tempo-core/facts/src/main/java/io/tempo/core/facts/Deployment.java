@@ -7,7 +7,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.names.MessageNormalizer;
-import io.tempo.core.names.NameList;
+import io.tempo.core.names.NameDictionary;
 
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -47,7 +47,7 @@ public record Deployment(String environment, String version) {
 
     /** Returns the deployment of each resource of a table. */
     static List<Deployment> ofResources(TraceTable table) {
-        NameList names = new NameList();
+        NameDictionary names = new NameDictionary();
         IntUnaryOperator environments =
                 names.attribute(table, AttributeScope.RESOURCE, ENVIRONMENT, text -> text);
         IntUnaryOperator versions =

@@ -5,21 +5,21 @@ import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
 
 import io.tempo.core.calls.ProxyRole;
-import io.tempo.core.cause.Background;
-import io.tempo.core.cause.DetailsReader;
+import io.tempo.core.cause.BackgroundTraceDetector;
 import io.tempo.core.cause.ErrorAnalysis;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.ErrorAnalyzer;
+import io.tempo.core.cause.TraceDetailsReader;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.cause.TraceOutcomes;
-import io.tempo.core.cause.Verdicts;
 import io.tempo.core.columns.CallParents;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.names.NameList;
+import io.tempo.core.names.NameDictionary;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
  * diagnosis counts. A span costs only a few array look-ups. Outcomes are worked out, and texts are
  * read, only for traces with errors. Not thread-safe.
  *
- * <p>{@link LoggedExceptions} count as errors of the spans that logged them, and do not count as
+ * <p>{@link LogRecordSpans} count as errors of the spans that logged them, and do not count as
  * spans. If that span is not in the table, the exception gets an error row and a {@link
  * BoundarySpan}, so that a query can attach it to the span in another block.
  */
@@ -107,16 +107,16 @@ final class FactBuilder {
 
     /**
      * For each span, the number of earlier spans in the table, not counting those that only carry
-     * {@link LoggedExceptions}. A last element holds the total.
+     * {@link LogRecordSpans}. A last element holds the total.
      */
     private final int[] rowsBefore;
 
     private final SelfTimes selfTimes;
-    private final Background background;
+    private final BackgroundTraceDetector background;
     private final StringColumn sentNames;
     private final IntUnaryOperator methods;
-    private final Supplier<Verdicts> naming;
-    private final Outcome[] outcomes;
+    private final Supplier<ErrorAnalyzer> naming;
+    private final TraceOutcome[] outcomes;
     private final int[] withErrors;
 
     /**
@@ -138,7 +138,7 @@ final class FactBuilder {
      */
     private int judged;
 
-    private Verdicts batch;
+    private ErrorAnalyzer batch;
 
     /** The position of the last judged trace in the table of {@link #batch}. */
     private int inBatch;
@@ -190,22 +190,22 @@ final class FactBuilder {
         starts = table.numbers(NumberField.SPAN_START);
         durations = table.numbers(NumberField.SPAN_DURATION);
         types = new SpanDimensionsFinder(table);
-        IntPredicate isLogged = LoggedExceptions.spansOf(table);
+        IntPredicate isLogged = LogRecordSpans.spansOf(table);
         rowsBefore = new int[table.spanCount() + 1];
         for (int span = 0; span < table.spanCount(); span++) {
             rowsBefore[span + 1] = rowsBefore[span] + (isLogged.test(span) ? 0 : 1);
         }
         typeNumbers = types.all().stream().mapToInt(traces::numberOf).toArray();
         selfTimes = new SelfTimes(table, types);
-        background = new Background(table);
+        background = new BackgroundTraceDetector(table);
         sentNames = table.strings(StringField.SPAN_NAME);
         methods =
-                new NameList()
+                new NameDictionary()
                         .mapping(
                                 sentNames.strings(),
                                 name -> OperationNamer.isOnlyMethod(name) ? name : "");
-        naming = Suppliers.memoize(() -> new Verdicts(table));
-        outcomes = new Outcome[table.traceCount()];
+        naming = Suppliers.memoize(() -> new ErrorAnalyzer(table));
+        outcomes = new TraceOutcome[table.traceCount()];
         withErrors = IntStream.range(0, table.traceCount()).filter(this::hasErrors).toArray();
         judgesInPlace =
                 table.traceCount() <= JUDGED_AT_A_TIME
@@ -256,7 +256,7 @@ final class FactBuilder {
                 from < to ? typeNumberOf(top) : traces.numberOf(NO_SPAN),
                 name < 0 ? -1 : typeNumberOf(name),
                 spanCount,
-                ofTop == null ? Outcome.NO_ERRORS : ofTop.outcome(),
+                ofTop == null ? TraceOutcome.NO_ERRORS : ofTop.outcome(),
                 isBackground || spanCount == 0);
         if (from < to) {
             traces.setTimes(second(top), durations[top], firstStart / SECOND, lastEnd / SECOND);
@@ -271,7 +271,7 @@ final class FactBuilder {
      */
     private int namingSpan(int trace, int top) {
         int named = -1;
-        if (methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE
+        if (methods.applyAsInt(sentNames.ids()[top]) != NameDictionary.NONE
                 || types.of(top).proxy() != ProxyRole.NONE) {
             int position = naming.get().namingSpanOf(trace);
             named = position < 0 ? -1 : firstSpan[trace] + position;
@@ -296,7 +296,7 @@ final class FactBuilder {
      *     each tree has a verdict of its own
      */
     private List<ErrorAnalysis> judge(int trace, boolean isOneRequest) {
-        outcomes[trace] = Outcome.NO_ERRORS;
+        outcomes[trace] = TraceOutcome.NO_ERRORS;
         if (judged == withErrors.length || withErrors[judged] != trace) {
             return List.of();
         }
@@ -306,8 +306,8 @@ final class FactBuilder {
                 int end = Math.min(withErrors.length, judged + JUDGED_AT_A_TIME);
                 judgedTable = table.select(Arrays.copyOfRange(withErrors, judged, end));
             }
-            judgedTable.readAhead(DetailsReader.COLUMNS);
-            batch = new Verdicts(judgedTable);
+            judgedTable.readAhead(TraceDetailsReader.COLUMNS);
+            batch = new ErrorAnalyzer(judgedTable);
             errorTypes.clear();
         }
         inBatch = judgesInPlace ? trace : judged % JUDGED_AT_A_TIME;
@@ -370,7 +370,11 @@ final class FactBuilder {
                 traces.add(
                         known != null
                                 ? known
-                                : orphan(span, Outcome.NO_ERRORS, ErrorAnalysis.Reach.OTHER, -1));
+                                : orphan(
+                                        span,
+                                        TraceOutcome.NO_ERRORS,
+                                        ErrorAnalysis.Reach.OTHER,
+                                        -1));
             }
         }
         if (rowsBefore[firstSpan[trace + 1]] - rowsBefore[from] < firstSpan[trace + 1] - from) {
@@ -402,7 +406,7 @@ final class FactBuilder {
             traces.add(
                     orphan(
                             from + origin.span(),
-                            Outcome.HANDLED,
+                            TraceOutcome.HANDLED,
                             ErrorAnalysis.Reach.OTHER,
                             position++));
         }
@@ -435,13 +439,14 @@ final class FactBuilder {
                 adjustedCount);
     }
 
-    private BoundarySpan orphan(int span, Outcome outcome, ErrorAnalysis.Reach reach, int cause) {
+    private BoundarySpan orphan(
+            int span, TraceOutcome outcome, ErrorAnalysis.Reach reach, int cause) {
         return new BoundarySpan(
                 types.of(span),
                 SpanFacts.shortId(ids[span]),
                 SpanFacts.shortId(parentIds[span]),
                 second(span),
-                Durations.bucketOf(durations[span]),
+                DurationBuckets.bucketOf(durations[span]),
                 outcome,
                 reach,
                 cause);
@@ -455,11 +460,11 @@ final class FactBuilder {
             }
             int parent = parents[span] >= 0 && hasRow(parents[span]) ? parents[span] : span;
             boolean isFirst = rowsBefore[span] == rowsBefore[from];
-            int duration = Durations.bucketOf(durations[span]);
+            int duration = DurationBuckets.bucketOf(durations[span]);
             long total = selfTimes.totalNanos(span);
-            int work = Durations.bucketOf(total);
-            int self = Durations.bucketOf(selfTimes.selfNanos(span, total));
-            int offset = Durations.bucketOf(start(span) - firstStart);
+            int work = DurationBuckets.bucketOf(total);
+            int self = DurationBuckets.bucketOf(selfTimes.selfNanos(span, total));
+            int offset = DurationBuckets.bucketOf(start(span) - firstStart);
             SpanKind kind = types.of(span).kind();
             boolean timesQueue = kind == SpanKind.PRODUCER || kind == SpanKind.CONSUMER;
             spans.counts

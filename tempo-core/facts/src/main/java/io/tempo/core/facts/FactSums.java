@@ -1,7 +1,7 @@
 package io.tempo.core.facts;
 
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
@@ -45,7 +45,7 @@ public final class FactSums {
             }
             if (spec.counts(CountKey.Kind.TRACE) && spec.covers(rows.countedSecond(row))) {
                 countTable
-                        .tally(CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, 1))
+                        .tally(CountKey.of(CountKey.Kind.TRACE, TraceOutcome.NO_ERRORS, 0, 1))
                         .add(spec, rows.countedSecond(row), 0, 1);
             }
             SpanDimensions top = rows.spanType(rows.top(row));
@@ -53,7 +53,7 @@ public final class FactSums {
                     && top.isRoot()
                     && !rows.isBackground(row)
                     && spec.covers(rows.second(row))) {
-                Outcome outcome = rows.outcome(row);
+                TraceOutcome outcome = rows.outcome(row);
                 countTable
                         .tally(CountKey.of(CountKey.Kind.REQUEST, outcome, 0, top.adjustedCount()))
                         .add(spec, rows.second(row), rows.bin(row), 1);

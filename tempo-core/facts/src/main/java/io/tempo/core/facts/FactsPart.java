@@ -93,8 +93,8 @@ public final class FactsPart implements IndexPart {
     public Builder builder(BlockReader block, long memoryBytes) {
         return new Builder() {
             private final CountTable sums = new CountTable(CountSpec.ofAllTimes());
-            private final SeriesList routes =
-                    new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
+            private final RouteSeriesAccumulator routes =
+                    new RouteSeriesAccumulator(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
             private FactBuilder.Output facts = new FactBuilder.Output();
 
             @Override

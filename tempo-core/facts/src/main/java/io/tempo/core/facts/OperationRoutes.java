@@ -2,8 +2,8 @@ package io.tempo.core.facts;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.names.BodyOperations;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.RequestBodyOperations;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.search.TraceOrder;
 
@@ -13,19 +13,19 @@ import java.util.Map;
 import java.util.function.IntToLongFunction;
 
 /**
- * The {@link BodyOperations} of a table that count as routes. Clients choose their names, so only a
- * service's most frequent ones do. The requests of the others keep their server span's name.
+ * The {@link RequestBodyOperations} of a table that count as routes. Clients choose their names, so
+ * only a service's most frequent ones do. The requests of the others keep their server span's name.
  */
 final class OperationRoutes {
 
     /** The most operations of one service in a table. */
     static final int MAX_OPERATIONS = 200;
 
-    private final BodyOperations found;
+    private final RequestBodyOperations found;
     private final BitSet naming = new BitSet();
 
     OperationRoutes(TraceTable table, ServiceNamer services, OperationNamer operations) {
-        found = new BodyOperations(table);
+        found = new RequestBodyOperations(table);
         if (found.isEmpty()) {
             return;
         }

@@ -26,7 +26,7 @@ public final class RouteCounter implements RowGroupFacts.SpanVisitor {
 
     private final TraceFacts traces;
     private final double weight;
-    private final SeriesList routes;
+    private final RouteSeriesAccumulator routes;
     private final RouteWalk.Visitor adding = this::add;
     private RouteWalk walk;
     private RouteSeries.Builder sums = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
@@ -41,7 +41,7 @@ public final class RouteCounter implements RowGroupFacts.SpanVisitor {
      * Creates a counter that counts each visited trace {@code weight} times, to make up for traces
      * that are not read. The list has all counts after {@link #flush}.
      */
-    public RouteCounter(TraceFacts traces, double weight, SeriesList routes) {
+    public RouteCounter(TraceFacts traces, double weight, RouteSeriesAccumulator routes) {
         this.traces = traces;
         this.weight = weight;
         this.routes = routes;

@@ -71,7 +71,7 @@ public final class RouteSeries implements Cacheable {
     private static final int COLUMNS = 6;
 
     private final int stepSeconds;
-    private final List<SeriesKey> keys;
+    private final List<RouteSeriesKey> keys;
 
     /**
      * One row for each combination of series, time step and duration bucket that has requests,
@@ -94,7 +94,7 @@ public final class RouteSeries implements Cacheable {
         void visit(long step, int bucket, long requests, long calls, long micros);
     }
 
-    private RouteSeries(int stepSeconds, List<SeriesKey> keys, PackedColumns cells) {
+    private RouteSeries(int stepSeconds, List<RouteSeriesKey> keys, PackedColumns cells) {
         this.stepSeconds = stepSeconds;
         this.keys = keys;
         this.cells = cells;
@@ -105,7 +105,7 @@ public final class RouteSeries implements Cacheable {
     }
 
     private RouteSeries(
-            int stepSeconds, List<SeriesKey> keys, PackedColumns cells, int[] firstCells) {
+            int stepSeconds, List<RouteSeriesKey> keys, PackedColumns cells, int[] firstCells) {
         this.stepSeconds = stepSeconds;
         this.keys = keys;
         this.cells = cells;
@@ -116,7 +116,7 @@ public final class RouteSeries implements Cacheable {
      * Returns series from the columns of their sorted cells; see {@link PackedColumns#ofColumns}.
      */
     static RouteSeries ofColumns(
-            int stepSeconds, List<SeriesKey> keys, int cells, IntFunction<long[]> columns) {
+            int stepSeconds, List<RouteSeriesKey> keys, int cells, IntFunction<long[]> columns) {
         return new RouteSeries(stepSeconds, keys, PackedColumns.ofColumns(cells, COLUMNS, columns));
     }
 
@@ -127,7 +127,7 @@ public final class RouteSeries implements Cacheable {
 
     /** Computes the series of all traces of a table. */
     public static RouteSeries of(TableFacts rows) throws IOException {
-        SeriesList routes = new SeriesList(STEP_SECONDS, MAX_CELLS);
+        RouteSeriesAccumulator routes = new RouteSeriesAccumulator(STEP_SECONDS, MAX_CELLS);
         RouteCounter counter = new RouteCounter(rows.traces(), 1, routes);
         BitSet all = new BitSet();
         all.set(0, rows.traces().size());
@@ -139,7 +139,7 @@ public final class RouteSeries implements Cacheable {
     /**
      * Returns the histogram bucket of a duration in microseconds. Bucket 0 ends at 8 ms, and each
      * further bound is √2 times the one before. A number of calls is first {@linkplain
-     * SeriesKey.Kind#sizeOf converted} to a duration.
+     * RouteSeriesKey.Kind#sizeOf converted} to a duration.
      */
     public static int bucketOf(double micros) {
         double ratio = micros / FIRST_BUCKET_MICROS;
@@ -152,7 +152,7 @@ public final class RouteSeries implements Cacheable {
      * rarest routes, dependencies and errors are merged.
      */
     public static RouteSeries sum(List<RouteSeries> all, int stepSeconds, int maxCells) {
-        RareNames rare = new RareNames(all);
+        RareNameMerger rare = new RareNameMerger(all);
         do {
             Optional<RouteSeries> sum = sum(all, rare, stepSeconds, maxCells);
             if (sum.isPresent()) {
@@ -164,8 +164,8 @@ public final class RouteSeries implements Cacheable {
 
     /** Adds up series under their new names; empty if the sum does not fit. */
     private static Optional<RouteSeries> sum(
-            List<RouteSeries> all, RareNames names, int stepSeconds, int maxCells) {
-        RareNames.Renamed renamed = names.rename(maxCells / CELLS_PER_KEY).orElse(null);
+            List<RouteSeries> all, RareNameMerger names, int stepSeconds, int maxCells) {
+        RareNameMerger.Renamed renamed = names.rename(maxCells / CELLS_PER_KEY).orElse(null);
         if (renamed == null) {
             return Optional.empty();
         }
@@ -218,7 +218,7 @@ public final class RouteSeries implements Cacheable {
                                 && isKept.test(firstCells[series + 1] - 1))) {
             return this;
         }
-        List<SeriesKey> keptKeys = new ArrayList<>();
+        List<RouteSeriesKey> keptKeys = new ArrayList<>();
         PackedColumns.Builder kept = new PackedColumns.Builder(COLUMNS);
         for (int series = 0; series < keys.size(); series++) {
             int before = kept.rows();
@@ -235,7 +235,7 @@ public final class RouteSeries implements Cacheable {
     }
 
     /** Returns the same series with equal keys, which can be shared with other series. */
-    RouteSeries withKeys(List<SeriesKey> equalKeys) {
+    RouteSeries withKeys(List<RouteSeriesKey> equalKeys) {
         return new RouteSeries(stepSeconds, equalKeys, cells, firstCells);
     }
 
@@ -245,7 +245,7 @@ public final class RouteSeries implements Cacheable {
     }
 
     /** Returns the key of each series. The index in this list is the number of the series. */
-    public List<SeriesKey> keys() {
+    public List<RouteSeriesKey> keys() {
         return keys;
     }
 
@@ -319,9 +319,9 @@ public final class RouteSeries implements Cacheable {
      */
     public static RouteSeries read(PageInput in) throws IOException {
         int stepSeconds = in.readVarint(Integer.MAX_VALUE);
-        List<SeriesKey> keys = new ArrayList<>();
+        List<RouteSeriesKey> keys = new ArrayList<>();
         for (int left = in.readCount(); left > 0; left--) {
-            keys.add(SeriesKey.read(in));
+            keys.add(RouteSeriesKey.read(in));
         }
         return new RouteSeries(stepSeconds, List.copyOf(keys), PackedColumns.read(in, COLUMNS));
     }
@@ -333,7 +333,7 @@ public final class RouteSeries implements Cacheable {
         private static final int STEP_BITS = 33;
 
         private final int stepSeconds;
-        private final List<SeriesKey> keys = new ArrayList<>();
+        private final List<RouteSeriesKey> keys = new ArrayList<>();
 
         /**
          * Numbers each combination of series, time step and duration bucket, which is packed into
@@ -349,7 +349,7 @@ public final class RouteSeries implements Cacheable {
         }
 
         /** Begins a series whose key is new, and returns its number. */
-        int append(SeriesKey key) {
+        int append(RouteSeriesKey key) {
             keys.add(key);
             return keys.size() - 1;
         }

@@ -23,7 +23,7 @@ final class RouteSum {
     private static final int BUCKET_BITS = 6;
 
     private final int stepSeconds;
-    private final Map<SeriesKey, Cells> sums = new LinkedHashMap<>();
+    private final Map<RouteSeriesKey, Cells> sums = new LinkedHashMap<>();
     private final Resampler resampler = new Resampler();
     private final Cells merged = new Cells();
     private int cellCount;

@@ -7,12 +7,12 @@ import com.google.common.primitives.Longs;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.columns.HashIndex;
-import io.tempo.core.facts.SeriesKey.Kind;
-import io.tempo.core.facts.SeriesKey.Lifetime;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
+import io.tempo.core.facts.RouteSeriesKey.Lifetime;
 import io.tempo.core.facts.SpanDimensions.Protocol;
-import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.DependencyNamer;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
@@ -63,14 +63,14 @@ public final class RouteWalk {
     }
 
     private final TraceFacts traces;
-    private final List<SeriesKey> keys = new ArrayList<>();
-    private final Map<SeriesKey, Integer> numbers = new HashMap<>();
+    private final List<RouteSeriesKey> keys = new ArrayList<>();
+    private final Map<RouteSeriesKey, Integer> numbers = new HashMap<>();
     private final Map<ErrorKey, String> groupIds = new HashMap<>();
     private final Map<String, String> peers = new HashMap<>();
 
     /**
      * Numbers each distinct combination of a request's span types, such as a route and a query
-     * below it, so that its {@link SeriesKey} is built only once.
+     * below it, so that its {@link RouteSeriesKey} is built only once.
      */
     private final HashIndex combinations = new HashIndex(0);
 
@@ -140,7 +140,7 @@ public final class RouteWalk {
     }
 
     /** Returns the key of the series with the given number. */
-    public SeriesKey key(int series) {
+    public RouteSeriesKey key(int series) {
         return keys.get(series);
     }
 
@@ -399,7 +399,7 @@ public final class RouteWalk {
         return series;
     }
 
-    private SeriesKey describe(Kind kind, int span, int other) {
+    private RouteSeriesKey describe(Kind kind, int span, int other) {
         SpanDimensions type = types[span];
         boolean isCall = kind.hasBuckets() && kind != Kind.OWN_CODE && kind != Kind.QUEUE;
         String operation =
@@ -409,7 +409,7 @@ public final class RouteWalk {
                     case REQUESTS -> routes[entry] == entry ? "" : type.operation();
                     default -> "";
                 };
-        return new SeriesKey(
+        return new RouteSeriesKey(
                         type.service(),
                         routeOf(entry),
                         kind,
@@ -430,7 +430,7 @@ public final class RouteWalk {
         return isRoute(span) ? types[routes[span]].operation() : "";
     }
 
-    private int numberOf(SeriesKey key) {
+    private int numberOf(RouteSeriesKey key) {
         int number = numbers.computeIfAbsent(key, _ -> keys.size());
         if (number == keys.size()) {
             keys.add(key);
@@ -454,7 +454,7 @@ public final class RouteWalk {
             ErrorKey group =
                     fields.hasWithoutLog() ? ErrorKey.ofSpanAlone(fields) : error.type().key();
             boolean isOnlyLogged = !fields.getLoggedFilter().isEmpty() && !fields.hasWithoutLog();
-            boolean fails = traces.outcome(row) == Outcome.FAILED;
+            boolean fails = traces.outcome(row) == TraceOutcome.FAILED;
             // In a failed request, count only the cause, since the other errors mostly repeat it.
             if (span == null
                     || isOnlyLogged
@@ -465,8 +465,8 @@ public final class RouteWalk {
             }
             int call = owners[span];
 
-            SeriesKey key =
-                    new SeriesKey(
+            RouteSeriesKey key =
+                    new RouteSeriesKey(
                                     types[span].service(),
                                     routeOf(entries[span]),
                                     fails ? Kind.FAILURES : Kind.OTHER_ERRORS,
@@ -507,6 +507,6 @@ public final class RouteWalk {
     }
 
     private String peerOf(SpanDimensions call) {
-        return peers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress);
+        return peers.computeIfAbsent(call.peer(), DependencyNamer::atAnyAddress);
     }
 }

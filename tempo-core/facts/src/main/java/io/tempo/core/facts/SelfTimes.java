@@ -2,7 +2,7 @@ package io.tempo.core.facts;
 
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.IntSort;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.SpanKind;
@@ -40,7 +40,7 @@ final class SelfTimes {
         parents = CallParents.of(table);
         starts = table.numbers(NumberField.SPAN_START);
         durations = table.numbers(NumberField.SPAN_DURATION);
-        isLogged = LoggedExceptions.spansOf(table);
+        isLogged = LogRecordSpans.spansOf(table);
         byStart = new IntSort((a, b) -> Long.compare(starts[a], starts[b]));
     }
 

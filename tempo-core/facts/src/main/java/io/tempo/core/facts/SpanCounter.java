@@ -1,6 +1,6 @@
 package io.tempo.core.facts;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
@@ -44,10 +44,10 @@ public final class SpanCounter {
 
     /**
      * Counts one span, given the number of its {@link SpanDimensions}, its start in Unix seconds,
-     * and its bucket of {@link Durations}.
+     * and its bucket of {@link DurationBuckets}.
      */
     public void add(int type, long startSecond, int duration) {
-        long second = TraceFacts.countedSecond(startSecond, Durations.nanosOf(duration));
+        long second = TraceFacts.countedSecond(startSecond, DurationBuckets.nanosOf(duration));
         if (!spec.covers(second)) {
             return;
         }
@@ -96,10 +96,10 @@ public final class SpanCounter {
                 // service can have thousands.
                 type.isDatabase() && !type.isEntry() ? CountKey.DATABASES : type.operation(),
                 switch (type.outcome()) {
-                    case OK -> Outcome.NO_ERRORS;
-                    case FAILED -> Outcome.FAILED;
-                    case REFUSED -> Outcome.REFUSED;
-                    case CANCELLED -> Outcome.CANCELLED;
+                    case OK -> TraceOutcome.NO_ERRORS;
+                    case FAILED -> TraceOutcome.FAILED;
+                    case REFUSED -> TraceOutcome.REFUSED;
+                    case CANCELLED -> TraceOutcome.CANCELLED;
                 },
                 0,
                 0,

@@ -2,7 +2,7 @@ package io.tempo.core.facts;
 
 import io.tempo.core.calls.CallStep;
 import io.tempo.core.calls.ProxyRole;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 
@@ -24,7 +24,7 @@ import io.tempo.core.traceql.SpanKind;
  * @param isUnsampled whether the spans say that their count is 1, whatever that of their trace is
  * @param isProbe whether the spans are health checks or scrapes, if they begin their trace
  * @param isSkippedSidecar whether the spans only pass a call on; see {@link
- *     io.tempo.core.calls.Sidecars}
+ *     io.tempo.core.calls.SidecarFilter}
  * @param request the outcome of the request to their service that each of the spans represents;
  *     null if they represent none. See {@link io.tempo.core.columns.RequestOutcomes}
  */
@@ -77,11 +77,11 @@ public record SpanDimensions(
     }
 
     /**
-     * Returns whether the spans were made only to carry {@link LoggedExceptions}. Such spans are
-     * left out of {@link SpanFacts}.
+     * Returns whether the spans were made only to carry {@link LogRecordSpans}. Such spans are left
+     * out of {@link SpanFacts}.
      */
     public boolean isLoggedException() {
-        return operation.equals(LoggedExceptions.SPAN_NAME) && reportsSuccess && !hasError();
+        return operation.equals(LogRecordSpans.SPAN_NAME) && reportsSuccess && !hasError();
     }
 
     /** Returns whether the spans are calls to another process: client or producer spans. */

@@ -1,9 +1,9 @@
 package io.tempo.core.facts;
 
-import io.tempo.core.calls.Calls;
-import io.tempo.core.calls.Proxies;
+import io.tempo.core.calls.CallIntrinsics;
+import io.tempo.core.calls.ProxyDetector;
 import io.tempo.core.calls.ProxyRole;
-import io.tempo.core.calls.Sidecars;
+import io.tempo.core.calls.SidecarFilter;
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.SpanOutcomes;
@@ -13,10 +13,10 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.names.Dependencies;
-import io.tempo.core.names.NameList;
+import io.tempo.core.names.DependencyNamer;
+import io.tempo.core.names.NameDictionary;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.search.TraceOrder;
@@ -47,15 +47,15 @@ final class SpanDimensionsFinder {
     private final IntFunction<SpanOutcome> outcomes;
     private final ServiceNamer services;
     private final OperationNamer operations;
-    private final Dependencies dependencies;
+    private final DependencyNamer dependencies;
     private final StringColumn targets;
     private final StringColumn callOutcomes;
     private final StringColumn requests;
-    private final Sidecars sidecars;
-    private final Proxies proxies;
-    private final Probes probes;
+    private final SidecarFilter sidecars;
+    private final ProxyDetector proxies;
+    private final HealthCheckDetector probes;
     private final SpanWeights weights;
-    private final NameList codes = new NameList();
+    private final NameDictionary codes = new NameDictionary();
     private final int upgrade = codes.idOf(SWITCHING_PROTOCOLS);
     private final IntUnaryOperator responses;
     private final IntUnaryOperator rpcs;
@@ -73,17 +73,19 @@ final class SpanDimensionsFinder {
         outcomes = SpanOutcomes.of(table);
         services = new ServiceNamer(table);
         operations = OperationNamer.of(table);
-        dependencies = new Dependencies(table, new NameList());
-        Calls calls = Calls.of(table);
+        dependencies = new DependencyNamer(table, new NameDictionary());
+        CallIntrinsics calls = CallIntrinsics.of(table);
         targets = calls.targets();
         callOutcomes = calls.outcomes();
         requests = table.strings(StringField.SPAN_REQUEST_OUTCOME);
         sidecars = calls.sidecars();
-        proxies = new Proxies(table);
-        probes = new Probes(table, operations);
+        proxies = new ProxyDetector(table);
+        probes = new HealthCheckDetector(table, operations);
         weights = new SpanWeights(table);
         List<String> codeKeys =
-                Stream.concat(Conventions.HTTP_STATUS.stream(), Conventions.RPC_STATUS.stream())
+                Stream.concat(
+                                SemanticConventions.HTTP_STATUS.stream(),
+                                SemanticConventions.RPC_STATUS.stream())
                         .toList();
         responses =
                 codes.attribute(
@@ -91,16 +93,16 @@ final class SpanDimensionsFinder {
                         AttributeScope.SPAN,
                         codeKeys,
                         code -> code.equals(SWITCHING_PROTOCOLS) ? code : "response");
-        rpcs = codes.attribute(table, AttributeScope.SPAN, Conventions.RPC, _ -> "RPC");
+        rpcs = codes.attribute(table, AttributeScope.SPAN, SemanticConventions.RPC, _ -> "RPC");
         durations = table.numbers(NumberField.SPAN_DURATION);
         bodyOperations = new OperationRoutes(table, services, operations);
         polls =
-                new NameList()
+                new NameDictionary()
                         .attribute(
                                 table,
                                 AttributeScope.SPAN,
-                                Conventions.MESSAGING_OPERATION,
-                                type -> type.equals(Conventions.RECEIVE) ? type : "");
+                                SemanticConventions.MESSAGING_OPERATION,
+                                type -> type.equals(SemanticConventions.RECEIVE) ? type : "");
         resources = table.spanResource();
         deployments = Deployment.ofResources(table);
         numbers = new int[table.spanCount()];
@@ -156,10 +158,10 @@ final class SpanDimensionsFinder {
                         | (followsSidecar(span, kind) ? 1 << 22 : 0)
                         | requests.ids()[span] << 23;
         long hash = mix(0, services.idOf(span), operations.idOf(span));
-        hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameList.NONE);
-        if (target != NameList.NONE) {
+        hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameDictionary.NONE);
+        if (target != NameDictionary.NONE) {
             int above = sidecars.callers()[span];
-            int caller = above < 0 ? NameList.NONE : services.idOf(above);
+            int caller = above < 0 ? NameDictionary.NONE : services.idOf(above);
             hash = mix(mix(hash, target, caller), callOutcomes.ids()[span], 0);
         }
         Deployment deployment = deployments.get(resources[span]);
@@ -196,7 +198,7 @@ final class SpanDimensionsFinder {
                 isDatabase(span, kind),
                 isPoll(span, kind),
                 isOutgoing ? dependencies.of(span) : "",
-                targets.ids()[span] == NameList.NONE
+                targets.ids()[span] == NameDictionary.NONE
                         ? null
                         : new SpanDimensions.Call(
                                 caller < 0 ? "" : services.of(caller),
@@ -236,7 +238,7 @@ final class SpanDimensionsFinder {
             return SpanDimensions.Protocol.UPGRADE;
         }
         return durations[span] >= SpanDimensions.STREAM_NANOS
-                        && rpcs.applyAsInt(span) != NameList.NONE
+                        && rpcs.applyAsInt(span) != NameDictionary.NONE
                 ? SpanDimensions.Protocol.LONG_RPC
                 : SpanDimensions.Protocol.OTHER;
     }
@@ -262,10 +264,11 @@ final class SpanDimensionsFinder {
     }
 
     private boolean isPoll(int span, SpanKind kind) {
-        return kind != SpanKind.SERVER && polls.applyAsInt(span) != NameList.NONE;
+        return kind != SpanKind.SERVER && polls.applyAsInt(span) != NameDictionary.NONE;
     }
 
     private boolean reportsSuccess(int span) {
-        return statuses[span] == Status.OK.code() || responses.applyAsInt(span) != NameList.NONE;
+        return statuses[span] == Status.OK.code()
+                || responses.applyAsInt(span) != NameDictionary.NONE;
     }
 }

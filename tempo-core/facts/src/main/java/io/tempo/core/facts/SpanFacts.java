@@ -26,7 +26,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
      */
     static final int SECOND = 1;
 
-    /** The column with the span's duration, as a bucket of {@link Durations}. */
+    /** The column with the span's duration, as a bucket of {@link DurationBuckets}. */
     static final int DURATION = 2;
 
     /**
@@ -41,20 +41,20 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
     static final int PARENT = 0;
 
     /**
-     * The column with the {@link Durations} bucket of the span's self time, plus one; 0 if the self
-     * time equals {@link #totalNanos}.
+     * The column with the {@link DurationBuckets} bucket of the span's self time, plus one; 0 if
+     * the self time equals {@link #totalNanos}.
      */
     static final int SELF = 1;
 
     /**
      * The column with the time from the trace's earliest start to the span's start, as a bucket of
-     * {@link Durations}.
+     * {@link DurationBuckets}.
      */
     static final int OFFSET = 2;
 
     /**
      * The column with the time from a consumer span's start until its descendants in the same
-     * service end, as a bucket of {@link Durations}; 0 if that equals the span's duration.
+     * service end, as a bucket of {@link DurationBuckets}; 0 if that equals the span's duration.
      */
     static final int WORK = 3;
 
@@ -118,7 +118,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
         return counts.getInt(SECOND, span);
     }
 
-    /** Returns the span's duration, as a bucket of {@link Durations}. */
+    /** Returns the span's duration, as a bucket of {@link DurationBuckets}. */
     public int duration(int span) {
         return counts.getInt(DURATION, span);
     }
@@ -140,7 +140,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
      */
     public long totalNanos(int span) {
         int work = trees.getInt(WORK, span);
-        return Durations.nanosOf(work == 0 ? duration(span) : work);
+        return DurationBuckets.nanosOf(work == 0 ? duration(span) : work);
     }
 
     /**
@@ -149,7 +149,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
      */
     public long selfNanos(int span) {
         int self = trees.getInt(SELF, span);
-        return self == 0 ? totalNanos(span) : Durations.nanosOf(self - 1);
+        return self == 0 ? totalNanos(span) : DurationBuckets.nanosOf(self - 1);
     }
 
     /**
@@ -157,7 +157,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
      * the given span.
      */
     public long offsetNanos(int span) {
-        return Durations.nanosOf(trees.getInt(OFFSET, span));
+        return DurationBuckets.nanosOf(trees.getInt(OFFSET, span));
     }
 
     /**

@@ -178,11 +178,11 @@ final class SummedFactsWriter {
         /** The most heap for the times of a member. */
         private static final long MEMBER_BYTES = 400;
 
-        private final Map<Integer, TraceTimes> times = new HashMap<>();
+        private final Map<Integer, TraceTimeHistogram> times = new HashMap<>();
 
         @Override
         public void add(int member, CountTable counts, RouteSeries routes) {
-            TraceTimes.of(counts).ifPresent(own -> times.put(member, own));
+            TraceTimeHistogram.of(counts).ifPresent(own -> times.put(member, own));
         }
 
         @Override

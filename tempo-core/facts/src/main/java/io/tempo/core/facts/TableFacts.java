@@ -1,6 +1,6 @@
 package io.tempo.core.facts;
 
-import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -36,7 +36,7 @@ public final class TableFacts implements RowGroupFacts {
                                     NumberField.SPAN_NESTED_SET_LEFT,
                                     NumberField.SPAN_NESTED_SET_PARENT,
                                     StringField.SPAN_TRACE_STATE),
-                            Calls.COLUMNS,
+                            CallIntrinsics.COLUMNS,
                             Deployment.COLUMNS,
                             OperationNamer.COLUMNS)
                     .<TableColumn>flatMap(List::stream)

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  *
  * @param times by the number of a block, from 0
  */
-public record TimesByBlock(Map<Integer, TraceTimes> times) implements Cacheable {
+public record TimesByBlock(Map<Integer, TraceTimeHistogram> times) implements Cacheable {
 
     public TimesByBlock {
         times = ImmutableSortedMap.copyOf(times);
@@ -39,9 +39,9 @@ public record TimesByBlock(Map<Integer, TraceTimes> times) implements Cacheable 
 
     static TimesByBlock fromBytes(ByteBuffer bytes) throws IOException {
         PageInput in = new PageInput(bytes);
-        Map<Integer, TraceTimes> times = new TreeMap<>();
+        Map<Integer, TraceTimeHistogram> times = new TreeMap<>();
         for (int left = in.readCount(); left > 0; left--) {
-            times.put(in.readVarint(Integer.MAX_VALUE), TraceTimes.read(in));
+            times.put(in.readVarint(Integer.MAX_VALUE), TraceTimeHistogram.read(in));
         }
         return new TimesByBlock(times);
     }

@@ -1,7 +1,7 @@
 package io.tempo.core.facts;
 
 import io.tempo.core.cause.ErrorAnalysis;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountCells;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.PageInput;
@@ -80,16 +80,16 @@ public final class TraceFacts implements Cacheable {
     /** This many leading bits of a trace's hash are copied from its id; see {@link #hashOf}. */
     private static final int SORTED_BITS = 16;
 
-    private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
+    private static final List<TraceOutcome> OUTCOMES = List.of(TraceOutcome.values());
     private static final List<ErrorAnalysis.Reach> REACHES = List.of(ErrorAnalysis.Reach.values());
 
-    private final Dictionary dictionary;
+    private final FactDictionary dictionary;
     private final PackedColumns traces;
     private final PackedColumns errors;
     private final PackedColumns boundarySpans;
 
     private TraceFacts(
-            Dictionary dictionary,
+            FactDictionary dictionary,
             PackedColumns traces,
             PackedColumns errors,
             PackedColumns boundarySpans) {
@@ -194,14 +194,14 @@ public final class TraceFacts implements Cacheable {
      * Returns the outcome of the root (or topmost) span and its descendants, assuming that the
      * trace is a request and not background work.
      */
-    public Outcome outcome(int row) {
+    public TraceOutcome outcome(int row) {
         return OUTCOMES.get(traces.getInt(FLAGS, row) & OUTCOME);
     }
 
     /**
      * Returns whether the spans of this row are background work ({@link
-     * io.tempo.core.cause.Background}). The trace's spans in other blocks may still show that it is
-     * a request.
+     * io.tempo.core.cause.BackgroundTraceDetector}). The trace's spans in other blocks may still
+     * show that it is a request.
      */
     public boolean isBackground(int row) {
         return (traces.getInt(FLAGS, row) & BACKGROUND) != 0;
@@ -359,7 +359,7 @@ public final class TraceFacts implements Cacheable {
      */
     public static TraceFacts read(PageInput in) throws IOException {
         return new TraceFacts(
-                Dictionary.read(in),
+                FactDictionary.read(in),
                 PackedColumns.read(in, COLUMNS),
                 PackedColumns.read(in, ERROR_COLUMNS),
                 PackedColumns.read(in, BOUNDARY_SPAN_COLUMNS));
@@ -370,7 +370,7 @@ public final class TraceFacts implements Cacheable {
      * BoundarySpan}s. Not thread-safe.
      */
     public static final class Builder {
-        private final Dictionary.Builder dictionary = new Dictionary.Builder();
+        private final FactDictionary.Builder dictionary = new FactDictionary.Builder();
         private final PackedColumns.Builder traces = new PackedColumns.Builder(COLUMNS);
         private final PackedColumns.Builder errors = new PackedColumns.Builder(ERROR_COLUMNS);
         private final PackedColumns.Builder boundarySpans =
@@ -387,7 +387,13 @@ public final class TraceFacts implements Cacheable {
          * root (or topmost) span, and {@code name} that of the span that {@linkplain
          * TraceFacts#name names the request}, or -1.
          */
-        void add(TraceId id, int top, int name, int spans, Outcome outcome, boolean isBackground) {
+        void add(
+                TraceId id,
+                int top,
+                int name,
+                int spans,
+                TraceOutcome outcome,
+                boolean isBackground) {
             flags = outcome.ordinal() | (isBackground ? BACKGROUND : 0);
             traces.addRow()
                     .set(HASH, hashOf(id))

@@ -3,7 +3,7 @@ package io.tempo.core.counts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -24,7 +24,8 @@ class CountTableProperties {
     private static CountTable countTable(Random random, int requests) {
         CountTable countTable = new CountTable(SPEC);
         for (int i = 0; i < requests; i++) {
-            Outcome outcome = Outcome.values()[random.nextInt(Outcome.values().length)];
+            TraceOutcome outcome =
+                    TraceOutcome.values()[random.nextInt(TraceOutcome.values().length)];
             countTable
                     .tally(
                             CountKey.of(

@@ -56,7 +56,9 @@ class FactsProperties {
         Random random = new Random(seed);
         long nanos = 1000 + (random.nextLong(Long.MAX_VALUE / 2) >> random.nextInt(60));
 
-        assertThat((double) Durations.nanosOf(Durations.bucketOf(nanos)) / (double) nanos)
+        assertThat(
+                        (double) DurationBuckets.nanosOf(DurationBuckets.bucketOf(nanos))
+                                / (double) nanos)
                 .isBetween(0.99, 1.01);
     }
 

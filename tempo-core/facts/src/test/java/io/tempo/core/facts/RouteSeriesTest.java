@@ -20,8 +20,8 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 
 class RouteSeriesTest {
-    private static final SeriesKey FREQUENT =
-            SeriesKey.of("cart", "GET /cart", SeriesKey.Kind.REQUESTS);
+    private static final RouteSeriesKey FREQUENT =
+            RouteSeriesKey.of("cart", "GET /cart", RouteSeriesKey.Kind.REQUESTS);
     private static final int ROOM_FOR_ALL = 100_000;
 
     private final Random random = new Random(Seeds.ofRun());
@@ -33,7 +33,8 @@ class RouteSeriesTest {
 
         RouteSeries sum = RouteSeries.sum(terms, 20, maxCells);
 
-        UnaryOperator<SeriesKey> withoutNames = key -> SeriesKey.of(key.service(), "", key.kind());
+        UnaryOperator<RouteSeriesKey> withoutNames =
+                key -> RouteSeriesKey.of(key.service(), "", key.kind());
         assertThat(sum.keys()).doesNotHaveDuplicates().contains(FREQUENT);
         assertThat(counts(List.of(sum), withoutNames)).isEqualTo(counts(terms, withoutNames));
         if (maxCells == ROOM_FOR_ALL) {
@@ -48,11 +49,11 @@ class RouteSeriesTest {
         RouteSeries.Builder series = new RouteSeries.Builder(10);
         series.add(series.append(FREQUENT), 0, 0, 100_000, 0, 0);
         for (int route = 0; route < 500; route++) {
-            SeriesKey key =
-                    SeriesKey.of(
+            RouteSeriesKey key =
+                    RouteSeriesKey.of(
                                     route % 2 == 0 ? "cart" : "shop",
                                     "GET /" + route,
-                                    SeriesKey.Kind.DATABASE)
+                                    RouteSeriesKey.Kind.DATABASE)
                             .withPeer("db-" + random.nextInt(20));
             int number = series.append(key);
             for (int cell = 0; cell < 5; cell++) {
@@ -70,11 +71,11 @@ class RouteSeriesTest {
 
     /** The requests by key, step of 20 seconds and bucket. Also checks the order of the cells. */
     private static Map<List<Object>, Long> counts(
-            List<RouteSeries> all, UnaryOperator<SeriesKey> grouping) {
+            List<RouteSeries> all, UnaryOperator<RouteSeriesKey> grouping) {
         Map<List<Object>, Long> counts = new HashMap<>();
         for (RouteSeries one : all) {
             for (int series = 0; series < one.keys().size(); series++) {
-                SeriesKey key = grouping.apply(one.keys().get(series));
+                RouteSeriesKey key = grouping.apply(one.keys().get(series));
                 List<Long> order = new ArrayList<>();
                 one.forEach(
                         series,
@@ -96,7 +97,8 @@ class RouteSeriesTest {
         RouteSeries.Builder builder = new RouteSeries.Builder(10);
         Map<List<Object>, Long> expected = new HashMap<>();
         for (int route = 0; route < 30; route++) {
-            SeriesKey key = SeriesKey.of("cart", "GET /" + route, SeriesKey.Kind.REQUESTS);
+            RouteSeriesKey key =
+                    RouteSeriesKey.of("cart", "GET /" + route, RouteSeriesKey.Kind.REQUESTS);
             int series = builder.append(key);
             for (long step = 0; step < 800; step++) {
                 long requests = random.nextLong(1, 2L << route);
@@ -113,7 +115,7 @@ class RouteSeriesTest {
 
     @Test
     void endlessServicesAreMergedAndEveryRequestCounts() throws IOException {
-        int services = 6 * RareNames.MAX_SERVICES;
+        int services = 6 * RareNameMerger.MAX_SERVICES;
         TestSpans spans = new TestSpans();
         for (int request = 1; request <= services + 100; request++) {
             spans.service(request <= services ? "pod-" + request : "cart");
@@ -126,12 +128,12 @@ class RouteSeriesTest {
 
         Map<String, Long> requests = new HashMap<>();
         for (int series = 0; series < all.keys().size(); series++) {
-            SeriesKey key = all.keys().get(series);
-            if (key.kind() == SeriesKey.Kind.REQUESTS) {
+            RouteSeriesKey key = all.keys().get(series);
+            if (key.kind() == RouteSeriesKey.Kind.REQUESTS) {
                 requests.merge(key.service(), all.requests(series), Long::sum);
             }
         }
-        assertThat(requests.size()).isLessThanOrEqualTo(RareNames.MAX_SERVICES + 1);
+        assertThat(requests.size()).isLessThanOrEqualTo(RareNameMerger.MAX_SERVICES + 1);
         assertThat(requests.get("cart")).isEqualTo(100);
         assertThat(requests.values().stream().mapToLong(n -> n).sum()).isEqualTo(services + 100);
     }
@@ -139,11 +141,12 @@ class RouteSeriesTest {
     @Test
     void aListThatCannotFitSaysSoAndKeepsAllCounts() {
         List<RouteSeries> terms = List.of(randomSeries(), randomSeries(), randomSeries());
-        SeriesList list = new SeriesList(20, 10);
+        RouteSeriesAccumulator list = new RouteSeriesAccumulator(20, 10);
 
         terms.forEach(list::add);
 
-        UnaryOperator<SeriesKey> withoutNames = key -> SeriesKey.of(key.service(), "", key.kind());
+        UnaryOperator<RouteSeriesKey> withoutNames =
+                key -> RouteSeriesKey.of(key.service(), "", key.kind());
         assertThat(list.isOverfull()).isTrue();
         assertThat(counts(list.terms(), withoutNames)).isEqualTo(counts(terms, withoutNames));
     }

@@ -24,7 +24,9 @@ class RouteSumProperties {
         int seconds = 1 << random.nextInt(12);
         RouteSeries.Builder term = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
         for (int route : routes.subList(0, random.nextInt(routes.size()))) {
-            int series = term.append(SeriesKey.of("cart", "/" + route, SeriesKey.Kind.DATABASE));
+            int series =
+                    term.append(
+                            RouteSeriesKey.of("cart", "/" + route, RouteSeriesKey.Kind.DATABASE));
             int buckets = random.nextBoolean() ? 2 : RouteSeries.BUCKETS;
             for (int left = random.nextInt(1 << random.nextInt(8)); left > 0; left--) {
                 term.add(
@@ -45,12 +47,12 @@ class RouteSumProperties {
         int step = SummedFacts.ROUTE_STEPS.get(random.nextInt(SummedFacts.ROUTE_STEPS.size()));
         RouteSum sum = new RouteSum(step);
         RouteSeries.Builder expected = new RouteSeries.Builder(step);
-        Map<SeriesKey, Integer> numbers = new HashMap<>();
+        Map<RouteSeriesKey, Integer> numbers = new HashMap<>();
         for (int left = random.nextInt(7); left > 0; left--) {
             RouteSeries term = term(random);
             sum.add(term);
             for (int series = 0; series < term.keys().size(); series++) {
-                SeriesKey key = term.keys().get(series);
+                RouteSeriesKey key = term.keys().get(series);
                 expected.add(numbers.computeIfAbsent(key, expected::append), term, series);
             }
             int maxCells = random.nextInt(600);

@@ -74,7 +74,7 @@ class SummedFactsWriterTest {
     private void addBlock(long dataBytes, int routes) throws IOException {
         RouteSeries.Builder series = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
         for (int route = 0; route < routes; route++) {
-            series.append(SeriesKey.of("cart", "/" + route, SeriesKey.Kind.REQUESTS));
+            series.append(RouteSeriesKey.of("cart", "/" + route, RouteSeriesKey.Kind.REQUESTS));
             for (int second = 0; second < 3600; second += RouteSeries.STEP_SECONDS) {
                 series.add(route, 3600L * blocks.size() + second, 0, 1, 0, random.nextInt(1 << 24));
             }

@@ -10,14 +10,14 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.index.search.IndexSearch;
-import io.tempo.core.index.search.Omissions;
+import io.tempo.core.index.search.OmittedFields;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -121,7 +121,7 @@ final class IndexStoreTest {
             TestSpans out = new TestSpans();
             out.span(1, 1, 0, "GET /");
             out.begin(1, 2, 1)
-                    .name(hasRecords ? LoggedExceptions.SPAN_NAME : "SELECT")
+                    .name(hasRecords ? LogRecordSpans.SPAN_NAME : "SELECT")
                     .status(1, "")
                     .end();
             BlockMeta meta = store(hasRecords ? 1 : 2, out);
@@ -183,7 +183,7 @@ final class IndexStoreTest {
                 boolean isRecord = depth > 0 && depth == spans - 1 && random.nextInt(5) == 0;
                 out.use(services[depth / 2], scope);
                 out.begin(trace, depth + 1, depth)
-                        .name(isRecord ? LoggedExceptions.SPAN_NAME : "op" + random.nextInt(9))
+                        .name(isRecord ? LogRecordSpans.SPAN_NAME : "op" + random.nextInt(9))
                         .kind(depth % 2 == 0 ? TestSpans.SERVER : TestSpans.CLIENT)
                         .time(1_000_000_000L * (1 + random.nextInt(99)), random.nextInt(1 << 30))
                         .status(random.nextInt(10) == 0 ? 2 : 0, "")
@@ -262,7 +262,7 @@ final class IndexStoreTest {
         BlockMeta meta = block(1, 120_000, 100);
         IndexEntry index = indexes.writeBlockIndex(meta, meta.size() / 20, () -> false);
 
-        assertThat(Omissions.fields(indexes.open(index))).isEmpty();
+        assertThat(OmittedFields.fields(indexes.open(index))).isEmpty();
         assertThat(matching(index, "{ span.id = `2-7` }")).isEmpty();
         for (int span = 0; span < 120_000; span += 997) {
             assertThat(matching(index, "{ span.id = `1-" + span + "` }")).hasSize(1);
@@ -318,9 +318,9 @@ final class IndexStoreTest {
     void valuesThatWouldMakeAnIndexTooLargeAreNamed() throws IOException {
         IndexFile file = indexes.open(index(block(1, 30_000)));
 
-        assertThat(Omissions.fields(file)).containsExactly("span.id");
+        assertThat(OmittedFields.fields(file)).containsExactly("span.id");
         assertThat(
-                        Omissions.of(
+                        OmittedFields.of(
                                 file,
                                 IndexPredicates.of(TraceQl.parse("{ .id = `1-1` && name = `a` }"))))
                 .containsOnlyKeys("span.id");

@@ -100,7 +100,7 @@ final class IndexParts {
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
-        NamingRules.mark(writer);
+        NamingRulesVersion.mark(writer);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -171,7 +171,7 @@ final class IndexParts {
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
-        NamingRules.mark(writer);
+        NamingRulesVersion.mark(writer);
         if (groupShare.isPresent()) {
             writeGroup(blocks, parts, groupShare.getAsDouble(), writer, memoryBytes);
         } else {

@@ -3,7 +3,7 @@ package io.tempo.core.index;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.block.SpooledSource;
+import io.tempo.core.block.SpooledBlockSource;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.DamagedIndexException;
@@ -13,7 +13,7 @@ import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.rollup.RollupPart;
-import io.tempo.core.model.SizeSettings;
+import io.tempo.core.model.SizeThresholds;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.RangeReader;
@@ -82,10 +82,10 @@ public final class IndexStore {
     private static final long ROW_GROUP_CACHE_BYTES = 16 << 20;
 
     /** A smaller block is scanned about as fast as its index is read. */
-    public static final long LEAST_EARLY_BYTES = SizeSettings.get("indexedBlockBytes", 1 << 20);
+    public static final long LEAST_EARLY_BYTES = SizeThresholds.get("indexedBlockBytes", 1 << 20);
 
     /** Blocks of this size have day files of their own, which are called groups. */
-    public static final long LARGE_BYTES = SizeSettings.get("largeBlockBytes", 512 << 20);
+    public static final long LARGE_BYTES = SizeThresholds.get("largeBlockBytes", 512 << 20);
 
     /** A group adds at most 3% to the store. The rest of that is for its head. */
     private static final double GROUP_SHARE = 0.0295;
@@ -236,7 +236,8 @@ public final class IndexStore {
             BooleanSupplier cancelled)
             throws IOException {
         String key = blockKey(meta.tenantId(), meta.blockId());
-        try (SpooledSource source = new SpooledSource(blocks.source(meta), () -> check(cancelled));
+        try (SpooledBlockSource source =
+                        new SpooledBlockSource(blocks.source(meta), () -> check(cancelled));
                 ObjectOutput out = objects.create(key)) {
             // A cache of its own, so that indexing does not evict what queries need.
             long cacheBytes = Math.min(memoryBytes / 4, ROW_GROUP_CACHE_BYTES);
@@ -626,7 +627,7 @@ public final class IndexStore {
             if (IndexParts.countLogRecordsIn(file)) {
                 throw new IndexVersionException(key, "it counts log records as spans");
             }
-            return NamingRules.withoutOutdatedParts(file);
+            return NamingRulesVersion.withoutOutdatedParts(file);
         } catch (DamagedIndexException e) {
             RangeReader current = objects.open(key);
             if (current.size() == reader.size()) {

@@ -5,7 +5,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.ValueType;
 
@@ -109,9 +109,10 @@ public final class RequestOutcomes {
     }
 
     private static boolean receives(TraceTable table, int span) {
-        return Conventions.MESSAGING_OPERATION.stream()
+        return SemanticConventions.MESSAGING_OPERATION.stream()
                 .anyMatch(key ->
-                        text(table, AttributeScope.SPAN, key, span).equals(Conventions.RECEIVE));
+                        text(table, AttributeScope.SPAN, key, span)
+                                .equals(SemanticConventions.RECEIVE));
     }
 
     private static boolean haveOneService(TraceTable table, int span, int other) {

@@ -6,7 +6,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.ValueType;
 
@@ -46,15 +46,15 @@ public final class SpanOutcomes {
                                     StringField.SPAN_STATUS_MESSAGE,
                                     StringField.EVENT_NAME),
                             Stream.of(
-                                            Conventions.HTTP_STATUS,
-                                            Conventions.RPC_STATUS,
-                                            Conventions.RPC_SYSTEM,
-                                            Conventions.RESULT,
-                                            Conventions.JSON_RPC_CODE,
+                                            SemanticConventions.HTTP_STATUS,
+                                            SemanticConventions.RPC_STATUS,
+                                            SemanticConventions.RPC_SYSTEM,
+                                            SemanticConventions.RESULT,
+                                            SemanticConventions.JSON_RPC_CODE,
                                             List.of(
-                                                    Conventions.MICROMETER_STATUS,
-                                                    Conventions.MICROMETER_OUTCOME,
-                                                    Conventions.ERROR_TYPE))
+                                                    SemanticConventions.MICROMETER_STATUS,
+                                                    SemanticConventions.MICROMETER_OUTCOME,
+                                                    SemanticConventions.ERROR_TYPE))
                                     .flatMap(List::stream)
                                     .distinct()
                                     .map(key ->
@@ -125,32 +125,34 @@ public final class SpanOutcomes {
     /** A later error replaces a success, since gRPC sends its errors with HTTP 200. */
     private void readResponses() {
         IntPredicate open = span -> ids[span] <= OK;
-        Conventions.HTTP_STATUS.forEach(key -> read(key, open, this::ofHttpStatus));
-        AttributeEntries marks = entries(Conventions.MICROMETER_OUTCOME);
+        SemanticConventions.HTTP_STATUS.forEach(key -> read(key, open, this::ofHttpStatus));
+        AttributeEntries marks = entries(SemanticConventions.MICROMETER_OUTCOME);
         if (marks.count() > 0) {
             Arrays.stream(marks.owners(), 0, marks.count()).forEach(ofMicrometer::set);
             read(
-                    Conventions.MICROMETER_STATUS,
+                    SemanticConventions.MICROMETER_STATUS,
                     open.and(ofMicrometer::get),
-                    Conventions::ofHttpStatus);
+                    SemanticConventions::ofHttpStatus);
         }
         IntPredicate ofGrpc = open.and(withOtherRpcSystem().negate());
-        Conventions.RPC_STATUS.forEach(key -> read(key, ofGrpc, Conventions::ofRpcStatus));
-        Conventions.JSON_RPC_CODE.forEach(key -> read(key, open, Conventions::ofJsonRpcCode));
-        Conventions.RESULT.forEach(
-                key -> read(key, open, text -> failedIf(Conventions.isFailedResult(text))));
+        SemanticConventions.RPC_STATUS.forEach(
+                key -> read(key, ofGrpc, SemanticConventions::ofRpcStatus));
+        SemanticConventions.JSON_RPC_CODE.forEach(
+                key -> read(key, open, SemanticConventions::ofJsonRpcCode));
+        SemanticConventions.RESULT.forEach(
+                key -> read(key, open, text -> failedIf(SemanticConventions.isFailedResult(text))));
     }
 
     private Optional<SpanOutcome> ofHttpStatus(String text) {
         hasStatusZero |= text.equals(NO_RESPONSE);
         hasNotModified |= text.equals(NOT_MODIFIED);
-        return Conventions.ofHttpStatus(text);
+        return SemanticConventions.ofHttpStatus(text);
     }
 
     private IntPredicate withOtherRpcSystem() {
         BitSet spans = new BitSet();
-        Conventions.RPC_SYSTEM.forEach(
-                key -> mark(key, name -> !Conventions.hasGrpcStatuses(name), spans));
+        SemanticConventions.RPC_SYSTEM.forEach(
+                key -> mark(key, name -> !SemanticConventions.hasGrpcStatuses(name), spans));
         return spans::get;
     }
 
@@ -168,14 +170,15 @@ public final class SpanOutcomes {
     /** Libraries give the status error to each exception that they see, also to harmless ones. */
     private void readOrdinaryAnswers() {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
-        read(Conventions.ERROR_TYPE, span -> ids[span] <= OK, SpanOutcomes::ofErrorType);
+        read(SemanticConventions.ERROR_TYPE, span -> ids[span] <= OK, SpanOutcomes::ofErrorType);
         for (int span = 0; span < ids.length; span++) {
             if (statuses[span] == STATUS_ERROR && ids[span] <= OK) {
                 long kind = table.numbers(NumberField.SPAN_KIND)[span];
                 if (kind == KIND_CLIENT && ids[span] == UNDECIDED && hasNoValue(span)) {
                     ids[span] = REFUSED;
                 } else if (kind == KIND_SERVER
-                        && allExceptions(span, "exception.type", Conventions::isClientAbort)) {
+                        && allExceptions(
+                                span, "exception.type", SemanticConventions::isClientAbort)) {
                     ids[span] = CANCELLED;
                 }
             }
@@ -183,7 +186,7 @@ public final class SpanOutcomes {
     }
 
     private static Optional<SpanOutcome> ofErrorType(String type) {
-        return Conventions.isClientAbort(type)
+        return SemanticConventions.isClientAbort(type)
                 ? Optional.of(SpanOutcome.CANCELLED)
                 : Optional.empty();
     }
@@ -192,8 +195,8 @@ public final class SpanOutcomes {
         StringColumn messages = table.strings(StringField.SPAN_STATUS_MESSAGE);
         String message = messages.strings().text(messages.ids()[span]);
         return message.isEmpty()
-                ? allExceptions(span, "exception.message", Conventions::isNoValue)
-                : Conventions.isNoValue(message);
+                ? allExceptions(span, "exception.message", SemanticConventions::isNoValue)
+                : SemanticConventions.isNoValue(message);
     }
 
     /** Whether some events of a span have an attribute, and all its values pass a test. */
@@ -204,7 +207,7 @@ public final class SpanOutcomes {
             AttributeColumn texts = table.attribute(AttributeScope.EVENT, key);
             if (texts != null
                     && texts.types()[event] == ValueType.STRING
-                    && !LoggedExceptions.isEvent(table, event)) {
+                    && !LogRecordSpans.isEvent(table, event)) {
                 if (!test.test(texts.strings().text((int) texts.values()[event]))) {
                     return false;
                 }
@@ -216,8 +219,8 @@ public final class SpanOutcomes {
 
     private BitSet notModified() {
         BitSet spans = new BitSet();
-        for (int i = 0; hasNotModified && i < Conventions.HTTP_STATUS.size(); i++) {
-            mark(Conventions.HTTP_STATUS.get(i), NOT_MODIFIED::equals, spans);
+        for (int i = 0; hasNotModified && i < SemanticConventions.HTTP_STATUS.size(); i++) {
+            mark(SemanticConventions.HTTP_STATUS.get(i), NOT_MODIFIED::equals, spans);
         }
         return spans;
     }
@@ -240,24 +243,26 @@ public final class SpanOutcomes {
         if (hasStatusZero) {
             long[] kinds = table.numbers(NumberField.SPAN_KIND);
             IntPredicate open = span -> ids[span] == UNDECIDED && kinds[span] == KIND_CLIENT;
-            Conventions.HTTP_STATUS.forEach(
+            SemanticConventions.HTTP_STATUS.forEach(
                     key -> read(key, open, text -> failedIf(text.equals(NO_RESPONSE))));
         }
         // Micrometer fills the tags that do not apply with "none".
         read(
-                Conventions.ERROR_TYPE,
+                SemanticConventions.ERROR_TYPE,
                 span -> ids[span] == UNDECIDED,
                 text -> failedIf(!text.isBlank() && !text.equals("none")));
         int[] firstEvent = table.spanEventStart();
         StringColumn names = table.strings(StringField.EVENT_NAME);
         Meanings meanings =
-                new Meanings(names.strings(), name -> failedIf(Conventions.isFailureEvent(name)));
+                new Meanings(
+                        names.strings(),
+                        name -> failedIf(SemanticConventions.isFailureEvent(name)));
         for (int span = 0; span < ids.length; span++) {
             for (int event = firstEvent[span];
                     event < firstEvent[span + 1] && ids[span] == UNDECIDED;
                     event++) {
                 int meaning = meanings.of(ValueType.STRING, names.ids()[event]);
-                if (meaning != UNDECIDED && !LoggedExceptions.isEvent(table, event)) {
+                if (meaning != UNDECIDED && !LogRecordSpans.isEvent(table, event)) {
                     ids[span] = meaning;
                 }
             }

@@ -185,7 +185,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public boolean mayHaveLogRecords() {
-        return derived(HasLogRecords.class, () -> new HasLogRecords(LoggedExceptions.areIn(c, layout)))
+        return derived(HasLogRecords.class, () -> new HasLogRecords(LogRecordSpans.areIn(c, layout)))
                 .value;
     }
 

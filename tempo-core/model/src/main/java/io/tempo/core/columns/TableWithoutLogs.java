@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * A stored table as queries and indexes see it: its {@linkplain LoggedExceptions log records} are
- * no spans, and add nothing to a trace's times, tree and counts. Traces, resources and scopes keep
+ * A stored table as queries and indexes see it: its {@linkplain LogRecordSpans log records} are no
+ * spans, and add nothing to a trace's times, tree and counts. Traces, resources and scopes keep
  * their numbers, so a trace that has only records has no spans. A table without records needs no
  * such view. Columns are read on first use. Not thread-safe.
  *
@@ -110,7 +110,7 @@ public final class TableWithoutLogs implements TraceTable {
     private BitSet records() {
         if (records == null) {
             stored.readAhead(RECORD_COLUMNS);
-            IntPredicate isRecord = LoggedExceptions.spansOf(stored);
+            IntPredicate isRecord = LogRecordSpans.spansOf(stored);
             records = new BitSet();
             IntStream.range(0, stored.spanCount()).filter(isRecord).forEach(records::set);
         }
@@ -583,7 +583,7 @@ public final class TableWithoutLogs implements TraceTable {
     }
 
     @Override
-    public Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
+    public Optional<BitSet> tracesWith(List<TableColumn> columns, ValuePrefilter probe) {
         return stored.tracesWith(columns, probe);
     }
 

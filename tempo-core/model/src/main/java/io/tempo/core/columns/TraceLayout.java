@@ -258,7 +258,7 @@ public final class TraceLayout {
             while (idTable[slot] != 0) {
                 int other = idTable[slot] - 1;
                 if (c.spanId[other] == id && identityKind(c.spanKind[other]) == kind) {
-                    if (SpanRepeats.areEqual(c, other, span)) {
+                    if (DuplicateSpanCheck.areEqual(c, other, span)) {
                         return false;
                     }
                     if (++parts == MAX_COMPARED_PARTS) {

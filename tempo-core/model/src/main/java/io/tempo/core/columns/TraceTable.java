@@ -61,7 +61,7 @@ public interface TraceTable {
     StringColumn strings(StringField field);
 
     /**
-     * Whether some spans may be {@linkplain LoggedExceptions log records}, which {@link
+     * Whether some spans may be {@linkplain LogRecordSpans log records}, which {@link
      * TableWithoutLogs} hides. May say yes wrongly, never no.
      */
     default boolean mayHaveLogRecords() {
@@ -211,7 +211,7 @@ public interface TraceTable {
      * @param columns text fields and attributes
      * @return empty if these are many, or if a test of the values costs no more
      */
-    default Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
+    default Optional<BitSet> tracesWith(List<TableColumn> columns, ValuePrefilter probe) {
         return Optional.empty();
     }
 

@@ -43,7 +43,7 @@ public final class HeapTrimmer {
 
         /** That of this JVM. */
         static HeapSize ofThisJvm() {
-            return new JvmHeap();
+            return new JvmHeapMonitor();
         }
 
         /** All that has been allocated so far. */

@@ -35,13 +35,13 @@ public final class QueryAccount implements AutoCloseable {
     }
 
     /** A new, empty reservation. */
-    public Reservation reserve(MemoryCategory category) {
+    public MemoryReservation reserve(MemoryCategory category) {
         return reserve(category, 0);
     }
 
     /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
-    public Reservation reserve(MemoryCategory category, long number) {
-        return new Reservation(this, number, category);
+    public MemoryReservation reserve(MemoryCategory category, long number) {
+        return new MemoryReservation(this, number, category);
     }
 
     /**

@@ -76,8 +76,8 @@ public final class QueryMemory {
     private final Map<String, Long> answersByTenant = new HashMap<>();
     private final SequencedSet<QueryAccount> running = new LinkedHashSet<>();
     private final List<Request> waiting = new ArrayList<>();
-    private final Set<Reservation> scans = new LinkedHashSet<>();
-    private Reservation leader;
+    private final Set<MemoryReservation> scans = new LinkedHashSet<>();
+    private MemoryReservation leader;
     private long endedQueries;
 
     /** Whether the leader runs although the real heap is full. */
@@ -85,7 +85,7 @@ public final class QueryMemory {
 
     /** A job's request for another size. */
     private static final class Request {
-        final Reservation job;
+        final MemoryReservation job;
         final MemoryCategory category;
         final long bytes;
         final CountDownLatch decided = new CountDownLatch(1);
@@ -95,7 +95,7 @@ public final class QueryMemory {
         /** A copy, which does not change during a sort. */
         long rank;
 
-        Request(Reservation job, MemoryCategory category, long bytes) {
+        Request(MemoryReservation job, MemoryCategory category, long bytes) {
             this.job = job;
             this.category = category;
             this.bytes = bytes;
@@ -162,7 +162,7 @@ public final class QueryMemory {
         return !running.isEmpty();
     }
 
-    synchronized boolean trySet(Reservation user, long bytes) {
+    synchronized boolean trySet(MemoryReservation user, long bytes) {
         long more = bytes - user.bytes;
         if (more > 0 && !hasRoom(user, more)) {
             return false;
@@ -171,7 +171,7 @@ public final class QueryMemory {
         return true;
     }
 
-    synchronized boolean awaitAnswer(Reservation answer, long bytes, Runnable check) {
+    synchronized boolean awaitAnswer(MemoryReservation answer, long bytes, Runnable check) {
         while (!trySet(answer, bytes)) {
             if (!running.contains(answer.query) || running.getFirst().equals(answer.query)) {
                 long most = Math.max(maxSoleAnswerBytes(), answers.limit() + maxAnswerBytes());
@@ -193,7 +193,7 @@ public final class QueryMemory {
         return true;
     }
 
-    private boolean hasRoom(Reservation user, long more) {
+    private boolean hasRoom(MemoryReservation user, long more) {
         QueryAccount query = user.query;
         long own = query.held(user.category);
         return switch (user.category) {
@@ -214,7 +214,7 @@ public final class QueryMemory {
         };
     }
 
-    synchronized void force(Reservation user, long bytes) {
+    synchronized void force(MemoryReservation user, long bytes) {
         boolean shrinks = bytes < user.bytes;
         set(user, user.category, bytes);
         if (shrinks && user.category.isJob()) {
@@ -223,11 +223,11 @@ public final class QueryMemory {
         }
     }
 
-    synchronized void markRestarted(Reservation job) {
+    synchronized void markRestarted(MemoryReservation job) {
         job.staysLeader = true;
     }
 
-    synchronized void release(Reservation user) {
+    synchronized void release(MemoryReservation user) {
         force(user, 0);
         if (user.equals(leader)) {
             leader = null;
@@ -235,7 +235,7 @@ public final class QueryMemory {
         }
     }
 
-    private void set(Reservation user, MemoryCategory category, long bytes) {
+    private void set(MemoryReservation user, MemoryCategory category, long bytes) {
         long more = bytes - user.bytes;
         held[user.category.ordinal()] -= user.bytes;
         user.query.add(user.category, -user.bytes);
@@ -260,7 +260,7 @@ public final class QueryMemory {
     }
 
     void awaitSet(
-            Reservation job,
+            MemoryReservation job,
             MemoryCategory category,
             long bytes,
             Runnable beforeWaiting,
@@ -404,7 +404,7 @@ public final class QueryMemory {
                         || !(pool.isHeapFull() || pool.areScansThrottled()));
     }
 
-    private static long heldBy(Reservation job, MemoryCategory category) {
+    private static long heldBy(MemoryReservation job, MemoryCategory category) {
         return job != null && job.category == category ? job.bytes : 0;
     }
 

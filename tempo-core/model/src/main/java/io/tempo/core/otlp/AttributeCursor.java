@@ -20,7 +20,7 @@ public final class AttributeCursor {
     private int valueEnd;
 
     /** Starts at the resource of the span that was read last. */
-    public void begin(SpanFields span) {
+    public void begin(SpanFieldReader span) {
         bytes = span.bytes;
         fields = span.resource();
     }
@@ -28,7 +28,7 @@ public final class AttributeCursor {
     /** Moves to the next attribute; false if there is none. */
     public boolean next() {
         while (fields.next()) {
-            if (fields.field() == SpanFields.RESOURCE_ATTRIBUTES) {
+            if (fields.field() == SpanFieldReader.RESOURCE_ATTRIBUTES) {
                 split(bytes, fields.start(), fields.end());
                 value.read(bytes, valueFrom, valueEnd);
                 return true;

@@ -7,7 +7,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns stored {@linkplain LoggedExceptions log records} into events of the spans that logged them.
+ * Turns stored {@linkplain LogRecordSpans log records} into events of the spans that logged them.
  * Thread-safe.
  */
 public final class LogRecordEvents {
 
-    private static final ByteString NAME = ByteString.copyFromUtf8(LoggedExceptions.SPAN_NAME);
+    private static final ByteString NAME = ByteString.copyFromUtf8(LogRecordSpans.SPAN_NAME);
 
     private record Id(ByteString trace, ByteString span) {
 
@@ -80,17 +80,17 @@ public final class LogRecordEvents {
                 });
     }
 
-    /** The severity marks the event as a record; see {@link LoggedExceptions#isEvent}. */
+    /** The severity marks the event as a record; see {@link LogRecordSpans#isEvent}. */
     private static Span.Event withSeverity(Span.Event event) {
         if (event.getAttributesList().stream()
-                .anyMatch(one -> one.getKey().equals(LoggedExceptions.SEVERITY))) {
+                .anyMatch(one -> one.getKey().equals(LogRecordSpans.SEVERITY))) {
             return event;
         }
         Span.Event.Builder marked = event.toBuilder();
         marked.addAttributesBuilder()
-                .setKey(LoggedExceptions.SEVERITY)
+                .setKey(LogRecordSpans.SEVERITY)
                 .getValueBuilder()
-                .setIntValue(LoggedExceptions.ERROR_SEVERITY);
+                .setIntValue(LogRecordSpans.ERROR_SEVERITY);
         return marked.build();
     }
 
@@ -131,7 +131,7 @@ public final class LogRecordEvents {
     }
 
     static boolean isRecord(Span span) {
-        return span.getStatus().getCodeValue() == LoggedExceptions.STATUS
+        return span.getStatus().getCodeValue() == LogRecordSpans.STATUS
                 && span.getNameBytes().equals(NAME);
     }
 }

@@ -8,7 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.model.TraceId;
 
 import java.util.Arrays;
@@ -70,8 +70,8 @@ final class LogRecordFields {
 
     private static final int LOWEST_KEPT_SEVERITY = 9;
 
-    private static final ByteString SEVERITY = ByteString.copyFromUtf8(LoggedExceptions.SEVERITY);
-    private static final ByteString SPAN_NAME = ByteString.copyFromUtf8(LoggedExceptions.SPAN_NAME);
+    private static final ByteString SEVERITY = ByteString.copyFromUtf8(LogRecordSpans.SEVERITY);
+    private static final ByteString SPAN_NAME = ByteString.copyFromUtf8(LogRecordSpans.SPAN_NAME);
     private static final ByteString EVENT_NAME = ByteString.copyFromUtf8("exception");
 
     // The fields of a LogRecord.
@@ -154,7 +154,7 @@ final class LogRecordFields {
                 ? severityNumber
                 : SEVERITIES.getOrDefault(
                         Ascii.toLowerCase(severityText.toStringUtf8()),
-                        LoggedExceptions.ERROR_SEVERITY);
+                        LogRecordSpans.ERROR_SEVERITY);
     }
 
     /** The conventions give the levels DEBUG and TRACE to exceptions that indicate no problem. */
@@ -198,7 +198,7 @@ final class LogRecordFields {
         out.fixed64(Span.START_TIME_UNIX_NANO_FIELD_NUMBER, time);
         out.fixed64(Span.END_TIME_UNIX_NANO_FIELD_NUMBER, time);
         int status = out.begin(Span.STATUS_FIELD_NUMBER);
-        out.varint(Status.CODE_FIELD_NUMBER, LoggedExceptions.STATUS);
+        out.varint(Status.CODE_FIELD_NUMBER, LogRecordSpans.STATUS);
         out.end(status);
         writeEvent(time, out);
         long hash =
@@ -223,7 +223,7 @@ final class LogRecordFields {
                 out.end(attribute);
             }
         }
-        if (severity() != LoggedExceptions.ERROR_SEVERITY) {
+        if (severity() != LogRecordSpans.ERROR_SEVERITY) {
             int attribute = out.begin(Span.Event.ATTRIBUTES_FIELD_NUMBER);
             write(KEY, SEVERITY, out);
             int value = out.begin(VALUE);

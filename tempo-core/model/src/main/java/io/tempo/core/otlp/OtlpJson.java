@@ -265,8 +265,8 @@ public final class OtlpJson {
                             integer(
                                     BigInteger.valueOf(Long.MIN_VALUE),
                                     BigInteger.valueOf(Long.MAX_VALUE)));
-            case SPAN_KIND -> out.varint(number, enumeration(SpanFields.KINDS));
-            case STATUS_CODE -> out.varint(number, enumeration(SpanFields.STATUS_CODES));
+            case SPAN_KIND -> out.varint(number, enumeration(SpanFieldReader.KINDS));
+            case STATUS_CODE -> out.varint(number, enumeration(SpanFieldReader.STATUS_CODES));
             case SEVERITY -> out.varint(number, enumeration(LogRecordFields.SEVERITY_NAMES));
             case DOUBLE -> out.fixed64(number, Double.doubleToRawLongBits(floatingPoint()));
             case FIXED64 -> out.fixed64(number, integer(BigInteger.ZERO, MAX_UINT64));

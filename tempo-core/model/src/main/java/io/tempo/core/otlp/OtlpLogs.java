@@ -3,7 +3,7 @@ package io.tempo.core.otlp;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.resource.v1.Resource;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -13,9 +13,9 @@ import java.util.Set;
 
 /**
  * Converts an ExportLogsServiceRequest to the spans that carry its exceptions; see {@link
- * LoggedExceptions}. A record is kept if it has an exception and the ids of a span, unless its
- * flags say that the span is not sampled. Flags are optional, and appenders such as Serilog's send
- * none. The spans have the resource and the scope of their record.
+ * LogRecordSpans}. A record is kept if it has an exception and the ids of a span, unless its flags
+ * say that the span is not sampled. Flags are optional, and appenders such as Serilog's send none.
+ * The spans have the resource and the scope of their record.
  *
  * <p>Requests are refused as {@link OtlpScanner} and {@link OtlpJson} refuse those of spans. A span
  * is at most 200 bytes larger than its record in protobuf. Thread-safe.

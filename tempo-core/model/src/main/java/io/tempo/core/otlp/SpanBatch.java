@@ -1,7 +1,7 @@
 package io.tempo.core.otlp;
 
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.model.TraceId;
 
 import java.nio.charset.StandardCharsets;
@@ -112,14 +112,14 @@ public final class SpanBatch {
         return spanCount;
     }
 
-    /** Whether all spans, and at least one, carry log records; see {@link LoggedExceptions}. */
+    /** Whether all spans, and at least one, carry log records; see {@link LogRecordSpans}. */
     public boolean isOfLogRecords() {
         for (int s = 0; s < spanCount; s++) {
             boolean isRecord = false;
             WireCursor field = new WireCursor(body, spanOffset[s], spanOffset[s] + spanLength[s]);
             while (field.next()) {
                 if (field.field() == Span.NAME_FIELD_NUMBER) {
-                    isRecord = LoggedExceptions.isName(body, field.start(), field.length());
+                    isRecord = LogRecordSpans.isName(body, field.start(), field.length());
                 }
             }
             if (!isRecord) {
@@ -173,7 +173,7 @@ public final class SpanBatch {
         WireCursor fields = new WireCursor(body, from, from + resourceLength[resource]);
         AttributeCursor attribute = new AttributeCursor();
         while (fields.next()) {
-            if (fields.field() != SpanFields.RESOURCE_ATTRIBUTES) {
+            if (fields.field() != SpanFieldReader.RESOURCE_ATTRIBUTES) {
                 continue;
             }
             attribute.split(body, fields.start(), fields.end());

@@ -18,7 +18,7 @@ import java.util.Optional;
 /**
  * Puts a trace together from the fragments of it that were found in several sources. A span is
  * known by its id and kind; one that repeats an earlier one is left out, and one that adds to it is
- * joined with it ({@link SpanParts}). Fragments of the trace are appended, their resources not
+ * joined with it ({@link PartialSpanMerger}). Fragments of the trace are appended, their resources not
  * merged; if two or more fragments had spans, spans are sorted by start and id within their scope,
  * scopes by their first span, resources by their first scope. Spans of a server that share their id
  * with the client's are given one of their own, see {@link SharedSpanIds}.
@@ -167,7 +167,7 @@ public final class TraceCombiner {
 
     private void join() {
         if (hasSpanParts) {
-            SpanParts.join(resources);
+            PartialSpanMerger.join(resources);
         }
         sort();
     }
@@ -201,7 +201,7 @@ public final class TraceCombiner {
             }
             Span stored = asStored(span);
             Span first = seen.putIfAbsent(SpanKey.of(span), stored);
-            if (first == null || !(SpanParts.repeats(first, stored) || repeatsAttempt(stored))) {
+            if (first == null || !(PartialSpanMerger.repeats(first, stored) || repeatsAttempt(stored))) {
                 hasSpanParts |= first != null;
                 size += TraceCut.bytes(stored);
                 recordBytes += LogRecordEvents.isRecord(stored) ? TraceCut.bytes(stored) : 0;
@@ -215,7 +215,7 @@ public final class TraceCombiner {
         SpanKey key = SpanKey.of(span);
         long id = key.id() ^ span.getStartTimeUnixNano();
         Span earlier = attempts.putIfAbsent(new SpanKey(id, key.kind()), span);
-        return earlier != null && SpanParts.repeats(earlier, span);
+        return earlier != null && PartialSpanMerger.repeats(earlier, span);
     }
 
     private void cut() {

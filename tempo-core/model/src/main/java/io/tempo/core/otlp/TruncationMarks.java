@@ -64,7 +64,7 @@ public final class TruncationMarks {
     public static SpanBatch withMarkerSpans(SpanBatch batch, int[] spans, int count) {
         ProtoWriter out = new ProtoWriter(batch.wireBytes() + 512);
         out.raw(batch.body, batch.requestOffset(), batch.wireBytes());
-        SpanFields span = new SpanFields(NO_KEYS);
+        SpanFieldReader span = new SpanFieldReader(NO_KEYS);
         span.begin(batch);
         for (int i = 0; i < count; i++) {
             span.read(spans[i]);
@@ -81,7 +81,7 @@ public final class TruncationMarks {
         return OtlpScanner.scanOwn(out.array(), out.size());
     }
 
-    private static Span marker(SpanFields discarded) {
+    private static Span marker(SpanFieldReader discarded) {
         byte[] ids = new byte[24];
         BigEndian.putLong(ids, 0, discarded.traceIdHigh);
         BigEndian.putLong(ids, 8, discarded.traceIdLow);

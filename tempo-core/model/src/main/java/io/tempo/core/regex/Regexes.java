@@ -50,7 +50,7 @@ public final class Regexes {
         Optional<String> list = pattern.length() > MAX_LENGTH ? grouped(pattern) : Optional.empty();
         if (list.isEmpty()) {
             weigh(pattern);
-            if (EmptySteps.of(pattern) > MAX_EMPTY_STEPS) {
+            if (EpsilonDepthEstimator.of(pattern) > MAX_EMPTY_STEPS) {
                 list = grouped(pattern);
                 if (list.isEmpty()) {
                     throw new IllegalArgumentException(
@@ -70,9 +70,9 @@ public final class Regexes {
         }
     }
 
-    /** Whether a whole text in UTF-8 matches. It passes {@link io.tempo.core.tasks.Checkpoint}s. */
+    /** Whether a whole text in UTF-8 matches. It passes {@link io.tempo.core.tasks.CancellationPoint}s. */
     public static boolean matches(Pattern pattern, byte[] text, int offset, int length) {
-        return CheckedText.matches(pattern, text, offset, length);
+        return InterruptibleText.matches(pattern, text, offset, length);
     }
 
     /**

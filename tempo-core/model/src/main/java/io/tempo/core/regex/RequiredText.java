@@ -1,7 +1,7 @@
 package io.tempo.core.regex;
 
 import io.tempo.core.model.LittleEndian;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -40,7 +40,7 @@ public sealed interface RequiredText {
         @Override
         public boolean mayMatch(byte[] text, int from, int to) {
             for (RequiredText part : parts) {
-                Checkpoint.pass(1 + (to - from) / Long.BYTES);
+                CancellationPoint.pass(1 + (to - from) / Long.BYTES);
                 if (!part.mayMatch(text, from, to)) {
                     return false;
                 }
@@ -55,7 +55,7 @@ public sealed interface RequiredText {
         @Override
         public boolean mayMatch(byte[] text, int from, int to) {
             for (RequiredText branch : branches) {
-                Checkpoint.pass(1 + (to - from) / Long.BYTES);
+                CancellationPoint.pass(1 + (to - from) / Long.BYTES);
                 if (branch.mayMatch(text, from, to)) {
                     return true;
                 }
@@ -121,7 +121,7 @@ public sealed interface RequiredText {
                 i++;
             }
             if (i > 64) {
-                Checkpoint.pass(i);
+                CancellationPoint.pass(i);
             }
             return i == bytes.length;
         }

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * <p>No failure ends the task, not even an {@link Error}. Each is counted in {@code
  * tempo_periodic_task_failures_total{task}}, and logged unless the previous run failed for the same
  * reason: an {@link IOException} as a warning, anything else as an error with its stack trace. Once
- * the task is started, failures are also among the process's {@link Outcomes}.
+ * the task is started, failures are also among the process's {@link OutcomeCounter}.
  */
 public final class PeriodicTask implements AutoCloseable {
 
@@ -31,7 +31,7 @@ public final class PeriodicTask implements AutoCloseable {
     private final String failureMessage;
     private final Work work;
     private final Counter failures;
-    private final Outcomes outcomes;
+    private final OutcomeCounter outcomes;
     private final Semaphore wakeUps = new Semaphore(0);
     private final Object running = new Object();
 
@@ -58,7 +58,7 @@ public final class PeriodicTask implements AutoCloseable {
         this.failureMessage = failureMessage;
         this.work = work;
         this.failures = metrics.counter("tempo_periodic_task_failures_total", "task", name);
-        this.outcomes = Outcomes.addTask(name, metrics);
+        this.outcomes = OutcomeCounter.addTask(name, metrics);
     }
 
     /** Starts the thread. It waits for the interval before each run, also before the first. */

@@ -24,14 +24,14 @@ final class MemoryPoolTest {
     private final MemoryAccount ingest = pool.account("ingest", 2000);
 
     /** A job of a new query, which must get its memory without waiting. */
-    private Reservation job(MemoryCategory category, long bytes) {
-        Reservation job = queries.open("t").reserve(category);
+    private MemoryReservation job(MemoryCategory category, long bytes) {
+        MemoryReservation job = queries.open("t").reserve(category);
         job.awaitSet(category, bytes, () -> {}, () -> true);
         return job;
     }
 
     /** Returns once the scan is waiting. If it fails, it releases its memory as a job does. */
-    private static CompletableFuture<Void> waitFor(Reservation job, long bytes)
+    private static CompletableFuture<Void> waitFor(MemoryReservation job, long bytes)
             throws InterruptedException {
         CountDownLatch waits = new CountDownLatch(1);
         CompletableFuture<Void> granted =
@@ -56,7 +56,7 @@ final class MemoryPoolTest {
         pool.rebalance();
         assertThat(cache.get()).isBetween(1100L, 1200L);
 
-        try (Reservation _ = job(MemoryCategory.SCAN, 1200)) {
+        try (MemoryReservation _ = job(MemoryCategory.SCAN, 1200)) {
             assertThat(cache).as("before the job allocates").hasValue(400);
         }
         ingest.release(2000);
@@ -82,8 +82,8 @@ final class MemoryPoolTest {
 
     @Test
     void inAFullHeapWaitingJobsGiveUpEvenSmallReservations() throws Exception {
-        Reservation first = job(MemoryCategory.SCAN, 10);
-        Reservation second = job(MemoryCategory.SCAN, 10);
+        MemoryReservation first = job(MemoryCategory.SCAN, 10);
+        MemoryReservation second = job(MemoryCategory.SCAN, 10);
         pool.setHeapFull(true);
         CompletableFuture<Void> ofFirst = waitFor(first, 20);
         CompletableFuture<Void> ofSecond = waitFor(second, 20);
@@ -113,12 +113,12 @@ final class MemoryPoolTest {
 
     @Test
     void lookupsAndShortQueriesPassScansThatWait() throws Exception {
-        Reservation first = job(MemoryCategory.SCAN, 1200);
+        MemoryReservation first = job(MemoryCategory.SCAN, 1200);
         job(MemoryCategory.SCAN, 1200);
         QueryAccount slow = queries.open("t");
         slow.computed(TimeUnit.SECONDS.toNanos(5));
         CompletableFuture<Void> ofSlow = waitFor(slow.reserve(MemoryCategory.SCAN), 1000);
-        Reservation quick = queries.open("t").reserve(MemoryCategory.SCAN);
+        MemoryReservation quick = queries.open("t").reserve(MemoryCategory.SCAN);
         CompletableFuture<Void> ofQuick = waitFor(quick, 1000);
 
         job(MemoryCategory.LOOKUP, 500).close();
@@ -132,8 +132,8 @@ final class MemoryPoolTest {
 
     @Test
     void aWaitingJobGivesItsMemoryToTheLeader() throws Exception {
-        Reservation other = job(MemoryCategory.SCAN, 1000);
-        Reservation leader = job(MemoryCategory.SCAN, 2000);
+        MemoryReservation other = job(MemoryCategory.SCAN, 1000);
+        MemoryReservation leader = job(MemoryCategory.SCAN, 2000);
         CompletableFuture<Void> ofOther = waitFor(other, 3000);
 
         leader.awaitSet(MemoryCategory.SCAN, 3000, () -> {}, () -> false);
@@ -161,7 +161,7 @@ final class MemoryPoolTest {
     void theLargestQueryIsEndedAndNotTheOneThatAsks() throws Exception {
         assertThat(ingest.tryAcquire(1200)).isTrue();
         QueryAccount large = queries.open("t");
-        Reservation answer = large.reserve(MemoryCategory.ANSWER);
+        MemoryReservation answer = large.reserve(MemoryCategory.ANSWER);
         answer.force(1800);
         CompletableFuture<Void> small =
                 waitFor(queries.open("t").reserve(MemoryCategory.SCAN), 1700);
@@ -178,9 +178,9 @@ final class MemoryPoolTest {
     void theAnswersOfOnePageWaitForEachOtherWhileIngestIsFull() throws Exception {
         assertThat(ingest.tryAcquire(2000)).isTrue();
         QueryAccount first = queries.open("t");
-        Reservation oldest = first.reserve(MemoryCategory.ANSWER);
-        Reservation second = queries.open("t").reserve(MemoryCategory.ANSWER);
-        Reservation third = queries.open("t").reserve(MemoryCategory.ANSWER);
+        MemoryReservation oldest = first.reserve(MemoryCategory.ANSWER);
+        MemoryReservation second = queries.open("t").reserve(MemoryCategory.ANSWER);
+        MemoryReservation third = queries.open("t").reserve(MemoryCategory.ANSWER);
         assertThat(second.awaitAnswer(600, () -> {})).isTrue();
         assertThat(oldest.awaitAnswer(800, () -> {})).as("the oldest never waits").isTrue();
 

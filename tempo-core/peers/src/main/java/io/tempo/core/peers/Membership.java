@@ -1,7 +1,7 @@
 package io.tempo.core.peers;
 
 import io.tempo.core.config.PeersConfig;
-import io.tempo.core.peers.MemberObjects.Heartbeat;
+import io.tempo.core.peers.MemberStore.Heartbeat;
 import io.tempo.core.storage.Concurrently;
 
 import org.slf4j.Logger;
@@ -25,9 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private final MemberObjects objects;
-    private final PeerBackend backend;
-    private final PeerTimes times;
+    private final MemberStore objects;
+    private final PeerSharedStorage backend;
+    private final PeerTimings times;
 
     /** Held while the store is read; {@code this} guards the fields and is held only briefly. */
     private final Object refreshing = new Object();
@@ -77,7 +77,7 @@ final class Membership {
         void run() throws IOException;
     }
 
-    Membership(MemberObjects objects, PeerBackend backend, PeerTimes times) {
+    Membership(MemberStore objects, PeerSharedStorage backend, PeerTimings times) {
         this.objects = objects;
         this.backend = backend;
         this.times = times;
@@ -108,7 +108,9 @@ final class Membership {
         return !isOutdated() && times.hasPassed(time, changedNanos);
     }
 
-    /** As {@link Peer#areAllStored}. A missing member holds this up until it is removed. */
+    /**
+     * As {@link PeerLifecycle#areAllStored}. A missing member holds this up until it is removed.
+     */
     synchronized boolean areAllStored(Duration age) {
         return !isOutdated()
                 && members.values().stream()
@@ -287,8 +289,9 @@ final class Membership {
 
     private boolean addBlocks(Member member) {
         try {
-            Optional<Handover> handover =
-                    Handover.read(backend.objects(), member.id()).filter(Handover::complete);
+            Optional<BlockHandover> handover =
+                    BlockHandover.read(backend.objects(), member.id())
+                            .filter(BlockHandover::complete);
             if (handover.isPresent()) {
                 backend.blocks().addPublished(handover.get().blocks());
             }

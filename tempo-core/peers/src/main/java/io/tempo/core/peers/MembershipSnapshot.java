@@ -54,7 +54,8 @@ public record MembershipSnapshot(List<Entry> entries, Optional<String> doubt) {
     }
 
     /**
-     * The active member that owns a block, by {@link Rendezvous} hashing; empty if it is this one.
+     * The active member that owns a block, by {@link RendezvousHash} hashing; empty if it is this
+     * one.
      *
      * @param eligible tells which of the other members may own blocks
      */
@@ -66,9 +67,9 @@ public record MembershipSnapshot(List<Entry> entries, Optional<String> doubt) {
                                         || (entry.state == State.ACTIVE
                                                 && eligible.test(entry.member)))
                         .toList();
-        long[] keys = owners.stream().map(Entry::member).mapToLong(Rendezvous::key).toArray();
+        long[] keys = owners.stream().map(Entry::member).mapToLong(RendezvousHash::key).toArray();
         long item = block.getMostSignificantBits() ^ block.getLeastSignificantBits();
-        int owner = Rendezvous.owner(item, keys, new BitSet());
+        int owner = RendezvousHash.owner(item, keys, new BitSet());
         return (owner < 0 || owners.get(owner).state == State.SELF)
                 ? Optional.empty()
                 : Optional.of(owners.get(owner).member);

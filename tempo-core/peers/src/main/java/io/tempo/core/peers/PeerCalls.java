@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 public interface PeerCalls {
 
     /**
-     * Hands spans to a member, which {@linkplain Peer#receive stores} them itself. No other process
-     * at its address does.
+     * Hands spans to a member, which {@linkplain PeerLifecycle#receive stores} them itself. No
+     * other process at its address does.
      *
      * @param request an OTLP export request; not modified
      * @return never fails
@@ -25,7 +25,9 @@ public interface PeerCalls {
      */
     CompletableFuture<Boolean> ping(Member member);
 
-    /** As {@link #ping}; the process first {@linkplain Peer#refresh reads the member list}. */
+    /**
+     * As {@link #ping}; the process first {@linkplain PeerLifecycle#refresh reads the member list}.
+     */
     CompletableFuture<Boolean> refresh(Member member);
 
     /** Whether the last call to a member has failed. */

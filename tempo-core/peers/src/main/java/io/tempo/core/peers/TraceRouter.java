@@ -24,10 +24,10 @@ import java.util.stream.IntStream;
 
 /**
  * Splits a request by trace id and hands each part to the member that owns its traces, chosen by
- * {@link Rendezvous} hashing. If the owner certainly has not stored a part, the next member in the
- * order of each trace gets it. If the owner is stalled and this instance is not, this one stores
- * the part. If the outcome is unknown, the request fails and the client retries. Parts are never
- * merged, so a retry has the same parts, which their owners recognise. A member that stores
+ * {@link RendezvousHash} hashing. If the owner certainly has not stored a part, the next member in
+ * the order of each trace gets it. If the owner is stalled and this instance is not, this one
+ * stores the part. If the outcome is unknown, the request fails and the client retries. Parts are
+ * never merged, so a retry has the same parts, which their owners recognise. A member that stores
  * another's part marks it as a possible duplicate.
  *
  * <p>Routing only serves locality: queries and compaction join the fragments of a trace wherever
@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 public final class TraceRouter implements SpanSink {
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    private final Peer peer;
+    private final PeerLifecycle peer;
     private final PeerCalls calls;
     private final Executor localParts;
     private final Counter forwarded;
@@ -47,7 +47,8 @@ public final class TraceRouter implements SpanSink {
      *
      * @param localParts runs the blocking pushes to this instance, beside the calls to others
      */
-    public TraceRouter(Peer peer, PeerCalls calls, Executor localParts, MeterRegistry metrics) {
+    public TraceRouter(
+            PeerLifecycle peer, PeerCalls calls, Executor localParts, MeterRegistry metrics) {
         this.localParts = localParts;
         this.peer = peer;
         this.calls = calls;
@@ -75,7 +76,7 @@ public final class TraceRouter implements SpanSink {
         private final SpanBatch batch;
         private final List<Member> members = peer.membership().active();
         private final int self = peer.self().map(members::indexOf).orElse(-1);
-        private final long[] keys = members.stream().mapToLong(Rendezvous::key).toArray();
+        private final long[] keys = members.stream().mapToLong(RendezvousHash::key).toArray();
         private final int[] partOfSpan;
         private final BlockingQueue<Finished> finished = new LinkedBlockingQueue<>();
         private final Map<String, PushResult.Refusal> refusals = new LinkedHashMap<>();
@@ -124,9 +125,9 @@ public final class TraceRouter implements SpanSink {
             int owner = -1;
             for (int s = 0; s < partOfSpan.length; s++) {
                 if (partOfSpan[s] == number) {
-                    long trace = Rendezvous.trace(batch, s);
+                    long trace = RendezvousHash.trace(batch, s);
                     if (owner < 0 || trace != lastTrace) {
-                        owner = Rendezvous.owner(trace, keys, tried);
+                        owner = RendezvousHash.owner(trace, keys, tried);
                         lastTrace = trace;
                     }
                     partOfSpan[s] = first + owner;

@@ -29,7 +29,7 @@ import java.util.function.BiFunction;
 /** The other members of an instance under test: their objects in a store, and their answers. */
 final class Neighbours implements PeerCalls {
 
-    final PeerBackend backend;
+    final PeerSharedStorage backend;
 
     /** Members whose port refuses connections. */
     final Set<Member> refusing = new HashSet<>();
@@ -46,7 +46,7 @@ final class Neighbours implements PeerCalls {
         Clock clock = Clock.systemUTC();
         Duration never = Duration.ZERO;
         backend =
-                new PeerBackend(
+                new PeerSharedStorage(
                         objects,
                         new BlockListPoller(
                                 new BlockStore(objects, 0, 0, new ColumnCache(0)),
@@ -65,7 +65,7 @@ final class Neighbours implements PeerCalls {
                                 _ -> false,
                                 clock,
                                 new SimpleMeterRegistry()),
-                        new LeaseWatch(
+                        new NonPeerDetector(
                                 new SharedState(objects, "lease.json", "self", clock), _ -> false),
                         1);
     }
@@ -82,8 +82,8 @@ final class Neighbours implements PeerCalls {
     }
 
     void beat(Member member, long count) throws IOException {
-        new MemberObjects(backend.objects())
-                .write(new MemberObjects.Heartbeat(member, count, Duration.ZERO));
+        new MemberStore(backend.objects())
+                .write(new MemberStore.Heartbeat(member, count, Duration.ZERO));
     }
 
     @Override

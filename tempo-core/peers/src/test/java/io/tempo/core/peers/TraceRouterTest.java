@@ -57,7 +57,7 @@ class TraceRouterTest {
     private final Map<String, PushOutcome> failures = new HashMap<>();
 
     private PushResult result = PushResult.ALL_STORED;
-    private Peer peer;
+    private PeerLifecycle peer;
     private TraceRouter router;
 
     @BeforeEach
@@ -71,12 +71,12 @@ class TraceRouterTest {
                                 ? failures.get(member.name())
                                 : new PushOutcome.Stored(store(member.name(), batch));
         peer =
-                new Peer(
+                new PeerLifecycle(
                         neighbours.backend,
                         log,
                         new RecentRequests(1 << 20, () -> 0, metrics.counter("repeated")),
                         neighbours,
-                        new PeerTimes(Duration.ofSeconds(45), () -> 0),
+                        new PeerTimings(Duration.ofSeconds(45), () -> 0),
                         neighbours::nextId);
         peer.join(
                 "self",
@@ -199,7 +199,7 @@ class TraceRouterTest {
     }
 
     /** Routing asks the store only whether its log works. */
-    private static final class Log implements PeerStore {
+    private static final class Log implements PeerLocalSpans {
 
         boolean works = true;
 

@@ -148,7 +148,7 @@ public final class HttpPoster implements AutoCloseable {
         try {
             return client.build().blocking().execute(request, HttpData.wrap(body));
         } catch (RuntimeException e) {
-            Optional<String> underscore = HostUnderscore.problem(url.host());
+            Optional<String> underscore = UnderscoreHostNames.problem(url.host());
             if (url.isTls()
                     && underscore.isPresent()
                     && Throwables.getRootCause(e) instanceof IllegalArgumentException) {

@@ -2,7 +2,7 @@ package io.tempo.core.overrides;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.UserOverridesConfig;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -55,9 +55,10 @@ public final class Overrides implements AutoCloseable {
     private final Map<TenantId, UserLimits> userLimits = new HashMap<>();
 
     private Section defaultSection;
-    private final Map<TenantId, Limits> overlaid = new ConcurrentHashMap<>();
+    private final Map<TenantId, OverrideLimits> overlaid = new ConcurrentHashMap<>();
 
-    private Overrides(OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
+    private Overrides(
+            OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
         this.config = config;
         this.parser = parser;
         this.reloader =
@@ -77,7 +78,9 @@ public final class Overrides implements AutoCloseable {
         OverridesConfig config = loaded.config().overrides();
         Overrides overrides =
                 new Overrides(
-                        config, text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded), metrics);
+                        config,
+                        text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded),
+                        metrics);
         if (overrides.hasFile()) {
             overrides.load();
             if (config.perTenantOverridePeriod().isPositive()) {
@@ -88,24 +91,24 @@ public final class Overrides implements AutoCloseable {
     }
 
     /** The same limits for every tenant, for ever. */
-    public static Overrides of(Limits defaults) {
+    public static Overrides of(OverrideLimits defaults) {
         UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
         OverridesConfig config = new OverridesConfig(defaults, "", Duration.ZERO, none, false);
         return new Overrides(config, _ -> TenantLimits.NONE, new SimpleMeterRegistry());
     }
 
     /** What the tenant may do now. */
-    public Limits forTenant(TenantId tenant) {
-        Limits merged = overlaid.get(tenant);
+    public OverrideLimits forTenant(TenantId tenant) {
+        OverrideLimits merged = overlaid.get(tenant);
         if (merged != null) {
             return merged;
         }
         TenantLimits current = tenants;
-        Limits own = current.byTenant().get(tenant.value());
+        OverrideLimits own = current.byTenant().get(tenant.value());
         if (own != null) {
             return own;
         }
-        Limits others = current.byTenant().get(TenantLimits.WILDCARD);
+        OverrideLimits others = current.byTenant().get(TenantLimits.WILDCARD);
         return others != null ? others : config.defaults();
     }
 
@@ -120,14 +123,16 @@ public final class Overrides implements AutoCloseable {
      * @param limits empty if it has none
      * @param defaults {@code overrides.defaults} by key
      */
-    public synchronized void overlay(TenantId tenant, Optional<UserLimits> limits, Section defaults) {
+    public synchronized void overlay(
+            TenantId tenant, Optional<UserLimits> limits, Section defaults) {
         defaultSection = defaults;
         userLimits.compute(tenant, (_, _) -> limits.orElse(null));
         limits.ifPresentOrElse(own -> merge(tenant, own), () -> overlaid.remove(tenant));
     }
 
     private void merge(TenantId tenant, UserLimits own) {
-        overlaid.put(tenant, Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection))));
+        overlaid.put(
+                tenant, OverrideLimits.of(own.over(runtimeEntry(tenant).orElse(defaultSection))));
     }
 
     /** The entry of the runtime file that applies: the tenant's, or else {@code *}. Read-only. */
@@ -138,7 +143,7 @@ public final class Overrides implements AutoCloseable {
     }
 
     /** The limits of tenants that nothing is said about. */
-    public Limits defaults() {
+    public OverrideLimits defaults() {
         return config.defaults();
     }
 
@@ -148,7 +153,7 @@ public final class Overrides implements AutoCloseable {
     }
 
     /** What the runtime file says of a key of {@link #tenantsWithLimits}; null for others. */
-    public Limits ofRuntimeFile(String key) {
+    public OverrideLimits ofRuntimeFile(String key) {
         return tenants.byTenant().get(key);
     }
 

@@ -13,7 +13,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tempo.core.metrics.MetricsPage;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 
 import java.util.HashMap;
 import java.util.List;
@@ -77,18 +77,18 @@ public final class AdminRoutes {
      * @param apiPrefix what the paths of the API begin with; may be ""
      */
     public void register(ServerBuilder server, String apiPrefix) {
-        server.service("/ready", Access.OPEN.apply((ctx, req) -> ready()));
-        server.route().get("/metrics").build(Access.METRICS.apply(blocking(ctx -> metrics())));
+        server.service("/ready", RoutePermission.OPEN.apply((ctx, req) -> ready()));
+        server.route().get("/metrics").build(RoutePermission.METRICS.apply(blocking(ctx -> metrics())));
         server.route()
                 .get("/status/version")
-                .build(Access.OPEN.apply((ctx, req) -> statusPart(ctx, "version")));
+                .build(RoutePermission.OPEN.apply((ctx, req) -> statusPart(ctx, "version")));
         server.route().get("/status").build(forOperators(this::status));
         server.route()
                 .get("/status/{endpoint}")
                 .build(forOperators(ctx -> statusPart(ctx, ctx.pathParam("endpoint"))));
         server.route()
                 .get(apiPrefix + "/api/status/buildinfo")
-                .build(Access.READ.apply((ctx, req) -> buildInfo()));
+                .build(RoutePermission.READ.apply((ctx, req) -> buildInfo()));
         for (StatusPage page : pages) {
             server.route().get(page.path()).build(forOperators(ctx -> serve(page, ctx)));
         }
@@ -116,7 +116,7 @@ public final class AdminRoutes {
     }
 
     private static HttpService forOperators(Page page) {
-        return Access.OPERATOR.apply(blocking(page));
+        return RoutePermission.OPERATOR.apply(blocking(page));
     }
 
     private static HttpService blocking(Page page) {
@@ -126,8 +126,8 @@ public final class AdminRoutes {
     private HttpResponse ready() {
         Optional<String> reason = readiness.notReady();
         return reason.isEmpty()
-                ? PlainText.of(HttpStatus.OK, "ready\n" + readiness.note().map(note -> note + "\n").orElse(""))
-                : PlainText.of(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
+                ? PlainTextResponses.of(HttpStatus.OK, "ready\n" + readiness.note().map(note -> note + "\n").orElse(""))
+                : PlainTextResponses.of(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
     }
 
     /** One scrape at a time: with hundreds of tenants, each takes megabytes of heap. */
@@ -159,19 +159,19 @@ public final class AdminRoutes {
         for (String part : PARTS) {
             all.append(part(ctx, part, mode(ctx)).orElseThrow()).append('\n');
         }
-        return PlainText.of(HttpStatus.OK, all.toString());
+        return PlainTextResponses.of(HttpStatus.OK, all.toString());
     }
 
     private HttpResponse statusPart(ServiceRequestContext ctx, String name) {
         String mode = mode(ctx);
         if (!mode.isEmpty() && !mode.equals("diff") && !mode.equals("defaults")) {
-            return PlainText.of(
+            return PlainTextResponses.of(
                     HttpStatus.INTERNAL_SERVER_ERROR,
                     "unknown value for mode query parameter: " + mode);
         }
         return part(ctx, name, mode)
-                .map(page -> PlainText.of(HttpStatus.OK, page))
-                .orElseGet(() -> PlainText.of(HttpStatus.NOT_FOUND, "404 page not found\n"));
+                .map(page -> PlainTextResponses.of(HttpStatus.OK, page))
+                .orElseGet(() -> PlainTextResponses.of(HttpStatus.NOT_FOUND, "404 page not found\n"));
     }
 
     private static String mode(ServiceRequestContext ctx) {
@@ -195,7 +195,7 @@ public final class AdminRoutes {
         TextTable table = new TextTable("SERVICE NAME", "STATUS", "FAILURE CASE");
         Map<String, Readiness.State> states = new TreeMap<>();
         Map<String, String> failures = new HashMap<>();
-        for (Outcomes task : Outcomes.failingTasks(metrics)) {
+        for (OutcomeCounter task : OutcomeCounter.failingTasks(metrics)) {
             states.put(task.name(), Readiness.State.RUNNING);
             failures.put(task.name(), task.counts().reason());
         }

@@ -67,7 +67,7 @@ public final class GrpcChannels implements AutoCloseable {
      * Channels as configured.
      *
      * @param key of the configuration, for errors: {@code querier.frontend_worker...}
-     * @param token sent with every call, for routes with {@link Access#INTERNAL}
+     * @param token sent with every call, for routes with {@link RoutePermission#INTERNAL}
      * @throws IOException naming the key of a file of certificates or keys that cannot be used
      */
     public static GrpcChannels of(String key, GrpcClientConfig config, InternalToken token)

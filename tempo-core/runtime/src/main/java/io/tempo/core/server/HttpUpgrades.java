@@ -58,12 +58,12 @@ public final class HttpUpgrades {
             }
         }
 
-        /** Its place is after the decoding of HTTP/1.1, where {@link AbsoluteUrls} belongs. */
+        /** Its place is after the decoding of HTTP/1.1, where {@link AbsoluteUrlHandler} belongs. */
         private static void replaceUpgrader(ChannelPipeline pipeline) {
             for (var entry : pipeline) {
                 ChannelHandler handler = entry.getValue();
                 if (handler.getClass().getSimpleName().equals(UPGRADER)) {
-                    pipeline.replace(handler, null, new AbsoluteUrls());
+                    pipeline.replace(handler, null, new AbsoluteUrlHandler());
                     return;
                 }
             }

@@ -20,7 +20,7 @@ import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.core.tls.PemSource;
-import io.tempo.core.tls.RenewablePem;
+import io.tempo.core.tls.ReloadingPem;
 import io.tempo.core.tls.TlsCiphers;
 
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class ListenerTls {
     private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
 
     /** Armeria asks at each new connection, so a renewal takes effect without a restart. */
-    private record Provider(RenewablePem<Certificates> files) implements TlsProvider {
+    private record Provider(ReloadingPem<Certificates> files) implements TlsProvider {
         @Override
         public TlsKeyPair keyPair(String hostname) {
             return files.value().identity();
@@ -78,13 +78,13 @@ public final class ListenerTls {
         }
     }
 
-    private final RenewablePem<Certificates> certificates;
+    private final ReloadingPem<Certificates> certificates;
     private final ClientAuth clientAuth;
     private final List<String> ciphers;
     private final List<String> versions;
 
     private ListenerTls(
-            RenewablePem<Certificates> certificates,
+            ReloadingPem<Certificates> certificates,
             ClientAuth clientAuth,
             List<String> ciphers,
             List<String> versions) {
@@ -116,8 +116,8 @@ public final class ListenerTls {
             }
             return NONE;
         }
-        RenewablePem<Certificates> certificates =
-                new RenewablePem<>(() -> read(key, config, clients), Certificates::parse);
+        ReloadingPem<Certificates> certificates =
+                new ReloadingPem<>(() -> read(key, config, clients), Certificates::parse);
         String type = config.clientAuthType();
         boolean verified = type.equals("VerifyClientCertIfGiven") || type.startsWith("RequireAndV");
         if (verified && !clients) {
@@ -164,7 +164,7 @@ public final class ListenerTls {
      */
     public static ListenerTls of(String key, ReceiversConfig.Tls config) throws IOException {
         return new ListenerTls(
-                new RenewablePem<>(() -> read(key, config), Certificates::parse),
+                new ReloadingPem<>(() -> read(key, config), Certificates::parse),
                 config.clientCaFile().isEmpty() ? ClientAuth.NONE : ClientAuth.REQUIRE,
                 TlsCiphers.known(key + ".cipher_suites", config.cipherSuites()),
                 TlsCiphers.protocols(config.minVersion().equals("1.3")));

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The caller and the tenants of a request that the {@link Gate} has admitted. This is the only
+ * The caller and the tenants of a request that the {@link AuthGate} has admitted. This is the only
  * class that reads {@code X-Scope-OrgID}. Immutable.
  */
 public final class Requester {
@@ -25,7 +25,7 @@ public final class Requester {
             AttributeKey.valueOf(Requester.class, "admission");
     private static final String HEADER = "x-scope-orgid";
 
-    private final Access access;
+    private final RoutePermission access;
     private final Optional<Identity> token;
 
     /** The token's grants with the role that the route needs. */
@@ -37,7 +37,7 @@ public final class Requester {
     private final List<String> named;
 
     Requester(
-            Access access,
+            RoutePermission access,
             Optional<Identity> identity,
             boolean multitenancy,
             RequestHeaders headers) {
@@ -51,7 +51,7 @@ public final class Requester {
                         : List.of();
     }
 
-    /** The admission of a request to a route that has declared its {@link Access}. */
+    /** The admission of a request to a route that has declared its {@link RoutePermission}. */
     public static Requester of(ServiceRequestContext ctx) {
         return Objects.requireNonNull(
                 ctx.attr(KEY), "the route does not declare its required Access");
@@ -79,7 +79,7 @@ public final class Requester {
         }
     }
 
-    Access access() {
+    RoutePermission access() {
         return access;
     }
 
@@ -98,7 +98,8 @@ public final class Requester {
         if (identity.get().grants().isEmpty()) {
             throw denied("token " + caller() + " does not have the role " + roles(access)[0]);
         }
-        if (multitenancy && (access == Access.OPERATOR || access == Access.METRICS)) {
+        if (multitenancy
+                && (access == RoutePermission.OPERATOR || access == RoutePermission.METRICS)) {
             if (!identity.get().hasAllTenants()) {
                 throw denied(
                         "this page is about the whole process, and token %s is not valid for all tenants ('*')"
@@ -122,7 +123,7 @@ public final class Requester {
         }
     }
 
-    private static Role[] roles(Access access) {
+    private static Role[] roles(RoutePermission access) {
         return switch (access) {
             case WRITE -> new Role[] {Role.WRITE};
             case READ, MCP, METRICS -> new Role[] {Role.READ};
@@ -145,7 +146,7 @@ public final class Requester {
     }
 
     private RequestException denied(String reason) {
-        return Gate.denied(reason + ": " + token.orElseThrow().describe());
+        return AuthGate.denied(reason + ": " + token.orElseThrow().describe());
     }
 
     /**
@@ -180,7 +181,9 @@ public final class Requester {
         }
         if (named.isEmpty() || !named.stream().allMatch(named.getFirst()::equals)) {
             throw new RequestException(
-                    access == Access.WRITE ? Status.Code.UNAVAILABLE : Status.Code.UNAUTHENTICATED,
+                    access == RoutePermission.WRITE
+                            ? Status.Code.UNAVAILABLE
+                            : Status.Code.UNAUTHENTICATED,
                     TenantId.MISSING);
         }
         return parse(named.getFirst());

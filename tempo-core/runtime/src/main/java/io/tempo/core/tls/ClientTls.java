@@ -27,7 +27,7 @@ import javax.net.ssl.X509TrustManager;
  * certificates need no restart. Thread-safe.
  *
  * @param identity the client's certificate and key
- * @param authorities to trust; empty for the {@link SystemAuthorities}
+ * @param authorities to trust; empty for the {@link SystemTrustStore}
  * @param skipVerify whether any certificate of a server is accepted
  * @param serverName that the server's certificate must have; "" for the host's. Callers apply it
  * @param ciphers as Java names them; empty for the defaults
@@ -78,15 +78,15 @@ public record ClientTls(
         }
         Optional<X509KeyManager> identity =
                 hasCertificate
-                        ? Optional.of(new ClientIdentity(() -> identityOf(block, tls)))
+                        ? Optional.of(new ClientCertificate(() -> identityOf(block, tls)))
                         : Optional.empty();
-        RenewablePem.Source authorities =
+        ReloadingPem.Source authorities =
                 () -> List.of(PemSource.of(block, "ca", tls.ca(), "ca_file", tls.caFile()));
         return new ClientTls(
                 identity,
                 tls.insecureSkipVerify() || (tls.ca().isEmpty() && tls.caFile().isEmpty())
                         ? Optional.empty()
-                        : Optional.of(ServerAuthorities.of(authorities)),
+                        : Optional.of(ReloadingTrustManager.of(authorities)),
                 tls.insecureSkipVerify(),
                 tls.serverName(),
                 List.of(),
@@ -122,19 +122,19 @@ public record ClientTls(
                     "%s: %s and %s must both be set, but only one is"
                             .formatted(block, certKey, keyKey));
         }
-        RenewablePem.Source files =
+        ReloadingPem.Source files =
                 () ->
                         List.of(
                                 PemSource.read(block + "." + certKey, certFile),
                                 PemSource.read(block + "." + keyKey, keyFile));
-        return certFile.isEmpty() ? Optional.empty() : Optional.of(new ClientIdentity(files));
+        return certFile.isEmpty() ? Optional.empty() : Optional.of(new ClientCertificate(files));
     }
 
     private static Optional<X509TrustManager> authorities(
             String key, String file, boolean skipVerify) throws IOException {
         return file.isEmpty() || skipVerify
                 ? Optional.empty()
-                : Optional.of(ServerAuthorities.of(() -> List.of(PemSource.read(key, file))));
+                : Optional.of(ReloadingTrustManager.of(() -> List.of(PemSource.read(key, file))));
     }
 
     /** Sets up Armeria's clients. */

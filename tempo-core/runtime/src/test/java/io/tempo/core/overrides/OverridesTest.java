@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.RateStrategy;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
@@ -56,7 +56,7 @@ class OverridesTest {
 
     @Test
     void withoutAFileEveryTenantHasTheDefaults() {
-        Limits defaults = ConfigLoader.defaults().overrides().defaults();
+        OverrideLimits defaults = ConfigLoader.defaults().overrides().defaults();
         try (Overrides overrides = Overrides.of(defaults)) {
             assertThat(overrides.forTenant(A)).isSameAs(defaults);
             assertThat(overrides.reload()).isTrue();
@@ -82,7 +82,7 @@ class OverridesTest {
                         "    ingestion: {rate_strategy: global, retry_info_enabled: false}",
                         "    read: {max_condition_groups_per_tag_query: 5}",
                         "    metrics_generator: {native_histogram_bucket_factor: 2}")) {
-            Limits limits = overrides.forTenant(A);
+            OverrideLimits limits = overrides.forTenant(A);
             assertThat(limits.ingestion().rateLimitBytes()).isEqualTo(20_000_000);
             assertThat(limits.ingestion().maxTracesPerUser()).isEqualTo(7);
             assertThat(limits.compaction().blockRetention()).isEqualTo(Duration.ofDays(3));
@@ -126,7 +126,7 @@ class OverridesTest {
                     .isEqualTo(overrides.defaults().compaction());
             assertThat(overrides.forTenant(B).compaction())
                     .isEqualTo(
-                            new Limits.Compaction(
+                            new OverrideLimits.Compaction(
                                     Duration.ofDays(3),
                                     Duration.ofHours(2),
                                     true,
@@ -152,7 +152,7 @@ class OverridesTest {
                         "      processor: {span_metrics: {dimensions: [http.route]}}")) {
             assertThat(overrides.forTenant(A).metricsGenerator())
                     .isEqualTo(overrides.defaults().metricsGenerator());
-            Limits.MetricsGenerator written = overrides.forTenant(B).metricsGenerator();
+            OverrideLimits.MetricsGenerator written = overrides.forTenant(B).metricsGenerator();
             assertThat(written.processors()).isEmpty();
             assertThat(written.remoteWriteHeaders()).containsOnlyKeys("b");
             assertThat(written.maxActiveSeries()).isEqualTo(7);
@@ -177,7 +177,7 @@ class OverridesTest {
     }
 
     /** The limits of tenant A, whose entry comes before that of "*". */
-    private Limits ofEntry(String worker, String defaults, String wildcard, String entry)
+    private OverrideLimits ofEntry(String worker, String defaults, String wildcard, String entry)
             throws IOException {
         try (Overrides overrides =
                 start(
@@ -237,7 +237,7 @@ class OverridesTest {
     void anEntryInheritsFromTheWildcardOnlyWhatKeepsDataLonger(
             String worker, String defaults, String wildcard, String entry, String expected)
             throws IOException {
-        Limits limits =
+        OverrideLimits limits =
                 ofEntry(worker, compaction(defaults), compaction(wildcard), compaction(entry));
 
         assertThat(limits.compaction())
@@ -252,10 +252,11 @@ class OverridesTest {
         String defaults = "{cost_attribution: {max_cardinality: 5, dimensions: {team: t}}, %s}";
         String wildcard = "{cost_attribution: {dimensions: {app: a}}, forwarders: [f], %s}";
 
-        Limits limits = ofEntry("0s", defaults.formatted(others), wildcard.formatted(others), "{}");
+        OverrideLimits limits =
+                ofEntry("0s", defaults.formatted(others), wildcard.formatted(others), "{}");
 
         assertThat(limits.costAttribution())
-                .isEqualTo(new Limits.CostAttribution(5, Map.of("app", "a")));
+                .isEqualTo(new OverrideLimits.CostAttribution(5, Map.of("app", "a")));
         assertThat(limits.forwarders()).isEmpty();
         assertThat(limits.ingestion().maxAttributeBytes()).isZero();
         assertThat(limits.ingestion().maxTracesPerUser()).isZero();
@@ -276,16 +277,15 @@ class OverridesTest {
 
     @Test
     void aFileThatIsWrongAtStartIsRefused() {
-        assertThatThrownBy(
-                        () ->
-                                start(
-                                        """
-                                        overrides:
-                                          a:
-                                            ingestion: {rate: 1}
-                                            metrics_generator: {span_name_sanitization: drop}
-                                        other: 1
-                                        """))
+        assertThatThrownBy(() ->
+                        start(
+                                """
+                                overrides:
+                                  a:
+                                    ingestion: {rate: 1}
+                                    metrics_generator: {span_name_sanitization: drop}
+                                other: 1
+                                """))
                 .isInstanceOf(ConfigException.class)
                 .message()
                 .isEqualTo(
@@ -329,7 +329,7 @@ class OverridesTest {
     @Test
     void anUnchangedFileIsNotReadAgain() throws IOException {
         try (Overrides overrides = start("overrides: {a: {ingestion: {rate_limit_bytes: 1}}}")) {
-            Limits before = overrides.forTenant(A);
+            OverrideLimits before = overrides.forTenant(A);
             assertThat(overrides.reload()).isTrue();
             assertThat(overrides.forTenant(A)).isSameAs(before);
         }
@@ -353,7 +353,7 @@ class OverridesTest {
                 """;
         assertThatThrownBy(() -> start(flat)).hasMessageContaining("enable_legacy_overrides");
         try (Overrides overrides = start(flat, "  enable_legacy_overrides: true")) {
-            Limits limits = overrides.forTenant(A);
+            OverrideLimits limits = overrides.forTenant(A);
             assertThat(limits.ingestion().rateLimitBytes()).isEqualTo(5);
             assertThat(limits.ingestion().maxTracesPerUser()).isEqualTo(6);
             assertThat(limits.global().maxBytesPerTrace()).isEqualTo(7);
@@ -364,11 +364,10 @@ class OverridesTest {
             assertThat(limits.storage().parquetDedicatedColumns()).hasSize(1);
             assertThat(limits.forwarders()).containsExactly("f");
         }
-        assertThatThrownBy(
-                        () ->
-                                start(
-                                        "overrides: {a: {ingestion_rate_limit_bytes: x}}",
-                                        "  enable_legacy_overrides: true"))
+        assertThatThrownBy(() ->
+                        start(
+                                "overrides: {a: {ingestion_rate_limit_bytes: x}}",
+                                "  enable_legacy_overrides: true"))
                 .hasMessageContaining(":1:45: overrides.a.ingestion.rate_limit_bytes: expected");
     }
 
@@ -380,9 +379,7 @@ class OverridesTest {
                   a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
                   b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
-        assertThat(
-                        TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of()))
-                                .warnings())
+        assertThat(TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of())).warnings())
                 .map(Object::toString)
                 .containsExactly(
                         "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"
@@ -394,7 +391,8 @@ class OverridesTest {
     @Test
     void theFileIsLookedAtAgainByItself() throws IOException, InterruptedException {
         Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 1}}}");
-        String yaml = "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
+        String yaml =
+                "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
         try (Overrides overrides = startWith(yaml.formatted(file))) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");
             Eventually.value(

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 /** The routes answer with the client's port, which identifies its connection. */
 final class ConnectionDrainTest {
 
-    private final Gate gate = Gate.open(false);
+    private final AuthGate gate = AuthGate.open(false);
     private final CompletableFuture<Void> slowQueryBegan = new CompletableFuture<>();
     private final CompletableFuture<Void> slowQueryMayEnd = new CompletableFuture<>();
     @AutoClose private Server server;
@@ -40,14 +40,14 @@ final class ConnectionDrainTest {
         HttpService port = (ctx, _) -> HttpResponse.of("%d", ctx.remoteAddress().getPort());
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         server =
-                Servers.builder(address, ListenerTls.NONE, gate, Duration.ZERO)
+                ServerDefaults.builder(address, ListenerTls.NONE, gate, Duration.ZERO)
                         .idleTimeoutMillis(0)
-                        .service("/push", Access.WRITE.apply(port))
-                        .service("/slow", Access.READ.apply((_, _) -> slowQuery()))
-                        .service("/query", Access.READ.apply(port))
-                        .service("/internal", Access.INTERNAL.apply(port))
+                        .service("/push", RoutePermission.WRITE.apply(port))
+                        .service("/slow", RoutePermission.READ.apply((_, _) -> slowQuery()))
+                        .service("/query", RoutePermission.READ.apply(port))
+                        .service("/internal", RoutePermission.INTERNAL.apply(port))
                         .build();
-        Servers.start(server);
+        ServerDefaults.start(server);
     }
 
     private WebClient client(String protocol) {

@@ -39,7 +39,7 @@ class ListenerTlsTest {
     private static TestCertificates.Pair old;
     private static TestCertificates.Pair renewed;
 
-    private final Gate gate = Gate.open(false);
+    private final AuthGate gate = AuthGate.open(false);
 
     @BeforeAll
     static void makeCertificates() {
@@ -59,14 +59,14 @@ class ListenerTlsTest {
                         authorities.toString(),
                         clientAuth);
         Server server =
-                Servers.builder(
+                ServerDefaults.builder(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                                 ListenerTls.of("tls", config, List.of(), ""),
                                 gate,
                                 Duration.ZERO)
-                        .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
+                        .service("/", RoutePermission.OPEN.apply((_, _) -> HttpResponse.of(200)))
                         .build();
-        Servers.start(server);
+        ServerDefaults.start(server);
         return server;
     }
 
@@ -113,16 +113,17 @@ class ListenerTlsTest {
                         "");
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         Server server =
-                Servers.builder(
+                ServerDefaults.builder(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                                 ListenerTls.of("tls", config, List.of(), ""),
                                 gate,
                                 Duration.ofDays(1))
                         .idleTimeoutMillis(0)
                         .childChannelPipelineCustomizer(_ -> accepted.complete(null))
-                        .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
+                        .service("/", RoutePermission.OPEN.apply((_, _) -> HttpResponse.of(200)))
                         .build();
-        try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), Servers.start(server))) {
+        try (Socket silent =
+                new Socket(InetAddress.getLoopbackAddress(), ServerDefaults.start(server))) {
             accepted.join();
 
             Eventually.until("the server has stopped", server.stop()::isDone);

@@ -39,7 +39,7 @@ class LocalhostTest {
         int port = FixedPorts.next();
         Server server = server(host, port);
         try {
-            assertThat(Servers.start(server)).isEqualTo(port);
+            assertThat(ServerDefaults.start(server)).isEqualTo(port);
             assertThat(server.activePorts().keySet())
                     .hasSize(addresses)
                     .allMatch(one -> one.getAddress().isLoopbackAddress());
@@ -51,7 +51,7 @@ class LocalhostTest {
                 assertThat(WebClient.of(uri).blocking().get("/").contentUtf8()).isEqualTo("ok");
             }
         } finally {
-            Servers.stop(List.of(server));
+            ServerDefaults.stop(List.of(server));
         }
     }
 
@@ -63,12 +63,12 @@ class LocalhostTest {
     }
 
     private static Server server(String host, int port) {
-        return Servers.builder(
+        return ServerDefaults.builder(
                         ListenAddress.of(host, port),
                         ListenerTls.NONE,
-                        Gate.open(false),
+                        AuthGate.open(false),
                         Duration.ZERO)
-                .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of("ok")))
+                .service("/", RoutePermission.OPEN.apply((_, _) -> HttpResponse.of("ok")))
                 .build();
     }
 }

@@ -41,14 +41,17 @@ final class RequesterTest {
     }
 
     private static Requester request(
-            Access access, Optional<Identity> token, boolean multitenancy, String... named) {
+            RoutePermission access,
+            Optional<Identity> token,
+            boolean multitenancy,
+            String... named) {
         RequestHeadersBuilder headers = RequestHeaders.builder(HttpMethod.GET, "/");
         Stream.of(named).forEach(name -> headers.add("x-scope-orgid", name));
         return new Requester(access, token, multitenancy, headers.build());
     }
 
     private static Requester read(Optional<Identity> token, String... named) {
-        return request(Access.READ, token, true, named);
+        return request(RoutePermission.READ, token, true, named);
     }
 
     /** The code with which a call is refused; {@code OK} if it is not. */
@@ -68,7 +71,7 @@ final class RequesterTest {
         "METRICS, false, single-tenant, OK"
     })
     void aTokenMustCoverAllTenantsThatARouteShows(
-            Access access, boolean multitenancy, String tenants, Status.Code expected) {
+            RoutePermission access, boolean multitenancy, String tenants, Status.Code expected) {
         assertThat(outcome(request(access, token(tenants), multitenancy)::authorize))
                 .isEqualTo(expected);
     }
@@ -77,9 +80,9 @@ final class RequesterTest {
     void aTenantsAdminDoesNotOperateTheProcess() {
         Identity admin = new Identity("ada", Set.of(SHOP), Set.of(Role.ADMIN));
 
-        assertThat(outcome(request(Access.ADMIN, Optional.of(admin), true)::authorize))
+        assertThat(outcome(request(RoutePermission.ADMIN, Optional.of(admin), true)::authorize))
                 .isEqualTo(Status.Code.OK);
-        assertThat(outcome(request(Access.OPERATOR, Optional.of(admin), true)::authorize))
+        assertThat(outcome(request(RoutePermission.OPERATOR, Optional.of(admin), true)::authorize))
                 .isEqualTo(Status.Code.PERMISSION_DENIED);
     }
 
@@ -101,7 +104,7 @@ final class RequesterTest {
     void aTokenWithoutTheRoleOrWithoutTenantsIsRefusedWithTheReason() {
         Identity nowhere = new Identity("ada", Set.of(), Set.of(Role.READ));
 
-        assertThatThrownBy(request(Access.WRITE, token("*"), true)::authorize)
+        assertThatThrownBy(request(RoutePermission.WRITE, token("*"), true)::authorize)
                 .hasMessageContaining("does not have the role write");
         assertThatThrownBy(read(Optional.of(nowhere))::authorize)
                 .hasMessageContaining("not valid for any tenant");
@@ -114,7 +117,8 @@ final class RequesterTest {
         "ADMIN, bank, OK",
         "ADMIN, shop, PERMISSION_DENIED"
     })
-    void aRoleAppliesOnlyToTheTenantsOfItsGrant(Access access, String named, Status.Code expected) {
+    void aRoleAppliesOnlyToTheTenantsOfItsGrant(
+            RoutePermission access, String named, Status.Code expected) {
         List<Identity.Grant> grants =
                 List.of(
                         new Identity.Grant(Set.of(SHOP), Set.of(Role.READ)),
@@ -143,7 +147,7 @@ final class RequesterTest {
     @ParameterizedTest
     @ValueSource(strings = {"single-tenant", "*"})
     void withoutMultitenancyNamedTenantsAreIgnored(String tenants) throws RequestException {
-        Requester requester = request(Access.READ, token(tenants), false, "shop");
+        Requester requester = request(RoutePermission.READ, token(tenants), false, "shop");
         requester.authorize();
 
         assertThat(requester.tenantOr("bank")).isEqualTo(TenantId.SINGLE_TENANT);
@@ -175,7 +179,15 @@ final class RequesterTest {
     /** A sender keeps its spans after this code. */
     @Test
     void spansWithDisagreeingHeadersAreRefusedAsUnavailable() {
-        assertThat(outcome(request(Access.WRITE, Optional.empty(), true, "shop", "bank")::tenants))
+        assertThat(
+                        outcome(
+                                request(
+                                                RoutePermission.WRITE,
+                                                Optional.empty(),
+                                                true,
+                                                "shop",
+                                                "bank")
+                                        ::tenants))
                 .isEqualTo(Status.Code.UNAVAILABLE);
     }
 

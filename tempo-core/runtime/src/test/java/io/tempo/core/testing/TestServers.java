@@ -2,9 +2,9 @@ package io.tempo.core.testing;
 
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.ListenerTls;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.ServerDefaults;
 
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -16,12 +16,13 @@ public final class TestServers {
 
     /** On a port that the system chooses, without TLS; stops at once, whatever is under way. */
     public static ServerBuilder builder() {
-        return builder(Gate.open(false));
+        return builder(AuthGate.open(false));
     }
 
     /** The same with a gate of the test's own. */
-    public static ServerBuilder builder(Gate gate) {
-        return Servers.builder(new InetSocketAddress(0), ListenerTls.NONE, gate, Duration.ZERO)
+    public static ServerBuilder builder(AuthGate gate) {
+        return ServerDefaults.builder(
+                        new InetSocketAddress(0), ListenerTls.NONE, gate, Duration.ZERO)
                 .gracefulShutdownTimeout(Duration.ZERO, Duration.ZERO)
                 .connectionDrainDuration(Duration.ZERO);
     }

@@ -12,10 +12,10 @@ import com.linecorp.armeria.server.Server;
 import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.ListenerTls;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.ServerDefaults;
 import io.tempo.core.testing.TestCertificates;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -130,13 +130,13 @@ final class CipherSuitesTest {
     private static Server start(ListenerTls tls) throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         Server server =
-                Servers.builder(address, tls, Gate.open(false), Duration.ZERO)
+                ServerDefaults.builder(address, tls, AuthGate.open(false), Duration.ZERO)
                         .service(
                                 "/",
-                                Access.OPEN.apply((ctx, _) ->
+                                RoutePermission.OPEN.apply((ctx, _) ->
                                         HttpResponse.of(ctx.sslSession().getProtocol())))
                         .build();
-        Servers.start(server);
+        ServerDefaults.start(server);
         return server;
     }
 }

@@ -12,10 +12,10 @@ import com.linecorp.armeria.server.Server;
 import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.Gate;
+import io.tempo.core.server.AuthGate;
 import io.tempo.core.server.ListenerTls;
-import io.tempo.core.server.Servers;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.ServerDefaults;
 import io.tempo.core.testing.ChildJvm;
 
 import org.bouncycastle.asn1.x500.X500Name;
@@ -137,10 +137,9 @@ final class KeyFormsTest {
         write("certs/README", "not a certificate", "plain");
         String folders = folder.resolve("missing") + File.pathSeparator + certificates;
 
-        List<X509Certificate> usual =
-                List.of(SystemAuthorities.load(Map.of()).getAcceptedIssuers());
+        List<X509Certificate> usual = List.of(SystemTrustStore.load(Map.of()).getAcceptedIssuers());
         assertThat(
-                        SystemAuthorities.load(
+                        SystemTrustStore.load(
                                         Map.of(
                                                 "SSL_CERT_FILE",
                                                 own.get(0),
@@ -163,7 +162,7 @@ final class KeyFormsTest {
         String bundle = write("bundle", damaged + certificate + damaged, "plain");
         X509Certificate intact = PemSource.read("", own).certificates().getFirst();
 
-        assertThat(SystemAuthorities.load(Map.of("SSL_CERT_FILE", bundle)).getAcceptedIssuers())
+        assertThat(SystemTrustStore.load(Map.of("SSL_CERT_FILE", bundle)).getAcceptedIssuers())
                 .contains(intact);
         assertThat(
                         ClientTls.trusting("ca", bundle)
@@ -222,7 +221,7 @@ final class KeyFormsTest {
     /** In a process of its own, since the authorities apply to a whole process. */
     static final class Get {
         public static void main(String[] url) throws Exception {
-            SystemAuthorities.install();
+            SystemTrustStore.install();
             try (HttpClient client = HttpClient.newHttpClient()) {
                 HttpRequest request = HttpRequest.newBuilder(URI.create(url[0])).build();
                 System.out.println(
@@ -233,14 +232,14 @@ final class KeyFormsTest {
 
     private static Server start(ListenerTls tls) throws IOException {
         Server server =
-                Servers.builder(
+                ServerDefaults.builder(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                                 tls,
-                                Gate.open(false),
+                                AuthGate.open(false),
                                 Duration.ZERO)
-                        .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
+                        .service("/", RoutePermission.OPEN.apply((_, _) -> HttpResponse.of(200)))
                         .build();
-        Servers.start(server);
+        ServerDefaults.start(server);
         return server;
     }
 

@@ -79,7 +79,7 @@ public record BlockMeta(
         requireNonNull(startTime, "startTime");
         requireNonNull(endTime, "endTime");
         dedicatedColumns = COLUMNS.intern(List.copyOf(dedicatedColumns));
-        replaces = PackedIds.pack(replaces);
+        replaces = PackedBlockIds.pack(replaces);
         bloomChecksums = List.copyOf(bloomChecksums);
         retentionApplied = NAMES.intern(retentionApplied);
         options = Map.copyOf(options);

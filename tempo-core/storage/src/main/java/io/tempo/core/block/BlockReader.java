@@ -196,7 +196,7 @@ public final class BlockReader {
         return new BlockTraceTable(range(file.share(gate), rowGroup, fromRow, toRow));
     }
 
-    /** The traces of a {@link RowCopy} of some of its rows; for one thread. */
+    /** The traces of a {@link RowCopier} of some of its rows; for one thread. */
     public TraceTable table(ParquetFile copy, ReadThrottle gate) {
         return new BlockTraceTable(range(copy.share(gate), 0, 0, copy.rows(0)));
     }
@@ -224,7 +224,7 @@ public final class BlockReader {
      */
     public SpanColumns findBareTrace(TraceId id, ReadThrottle gate) throws IOException {
         TraceLocator.Row row = rowOf(id);
-        return row == null ? null : BareSpanAssembler.read(range(row, gate));
+        return row == null ? null : OutlineSpanAssembler.read(range(row, gate));
     }
 
     private RowRange range(TraceLocator.Row row, ReadThrottle gate) {

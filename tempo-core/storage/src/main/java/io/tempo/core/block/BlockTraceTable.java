@@ -6,13 +6,13 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.RequestOutcomes;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.ValueProbe;
+import io.tempo.core.columns.ValuePrefilter;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
@@ -57,7 +57,7 @@ final class BlockTraceTable implements TraceTable {
 
     private final RowRange rows;
     private final BlockSchema schema;
-    private final StoredTrees trees;
+    private final StoredSpanTrees trees;
 
     private final long[][] numbers = new long[NumberField.values().length][];
     private final StringColumn[] strings = new StringColumn[StringField.values().length];
@@ -82,7 +82,7 @@ final class BlockTraceTable implements TraceTable {
     BlockTraceTable(RowRange rows) {
         this.rows = rows;
         this.schema = rows.schema;
-        this.trees = new StoredTrees(this, rows);
+        this.trees = new StoredSpanTrees(this, rows);
     }
 
     @Override
@@ -299,7 +299,7 @@ final class BlockTraceTable implements TraceTable {
     public Optional<Bounds> bounds(NumberField field) {
         return switch (field) {
             case TRACE_START, TRACE_DURATION, SPAN_START, SPAN_DURATION, SPAN_KIND, SPAN_STATUS ->
-                    rows.bounds(ScanLeaves.leaf(schema, field));
+                    rows.bounds(ScanColumnResolver.leaf(schema, field));
             // These are not always taken as they are stored.
             case SPAN_ID,
                     SPAN_PARENT_ID,
@@ -314,8 +314,8 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public long[] coarseStarts(TableColumn.CoarseStarts steps) {
-        Optional<StartBuckets> buckets =
-                isRemote() && rows.isWhole() ? StartBuckets.of(rows, steps) : Optional.empty();
+        Optional<SpanStartBuckets> buckets =
+                isRemote() && rows.isWhole() ? SpanStartBuckets.of(rows, steps) : Optional.empty();
         return buckets.isEmpty()
                 ? numbers(NumberField.SPAN_START)
                 : read(() -> buckets.get().read(rows));
@@ -328,8 +328,8 @@ final class BlockTraceTable implements TraceTable {
                 || rows.file.footerKeys().contains(BlockWriter.NO_LOG_RECORDS)) {
             return false;
         }
-        int names = ScanLeaves.leaf(schema, StringField.SPAN_NAME);
-        byte[] name = LoggedExceptions.SPAN_NAME.getBytes(StandardCharsets.UTF_8);
+        int names = ScanColumnResolver.leaf(schema, StringField.SPAN_NAME);
+        byte[] name = LogRecordSpans.SPAN_NAME.getBytes(StandardCharsets.UTF_8);
         return read(() -> rows.mayContain(names, name));
     }
 
@@ -344,7 +344,7 @@ final class BlockTraceTable implements TraceTable {
             return;
         }
         try {
-            ScanLeaves leaves = new ScanLeaves(rows, this::attributes);
+            ScanColumnResolver leaves = new ScanColumnResolver(rows, this::attributes);
             for (TableColumn column : columns) {
                 if (!isDecoded(column)) {
                     leaves.add(column);
@@ -364,7 +364,7 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public boolean mayContain(StringField field, byte[] value) {
-        int leaf = ScanLeaves.leaf(schema, field);
+        int leaf = ScanColumnResolver.leaf(schema, field);
         if (leaf < 0 || !rows.isWhole()) {
             return true;
         }
@@ -399,8 +399,8 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
-    public Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
-        return read(() -> new ProbedLeaves(rows, probe).search(columns, this::attributes));
+    public Optional<BitSet> tracesWith(List<TableColumn> columns, ValuePrefilter probe) {
+        return read(() -> new LeafColumnSearch(rows, probe).search(columns, this::attributes));
     }
 
     @Override
@@ -555,7 +555,7 @@ final class BlockTraceTable implements TraceTable {
         if (owners == 0) {
             return new StringColumn(new int[0], ByteStrings.EMPTY);
         }
-        LeafData data = rows.readRequired(ScanLeaves.leaf(schema, field), owners);
+        LeafData data = rows.readRequired(ScanColumnResolver.leaf(schema, field), owners);
         return switch (field) {
             case SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> distinct(data);
             case TRACE_ROOT_NAME ->
@@ -578,7 +578,7 @@ final class BlockTraceTable implements TraceTable {
 
     private int internName(int span, ByteDictionary dictionary) {
         StringColumn names = strings(StringField.SPAN_NAME);
-        return StoredTrees.intern(dictionary, names.strings(), names.ids()[span]);
+        return StoredSpanTrees.intern(dictionary, names.strings(), names.ids()[span]);
     }
 
     private int internService(int span, ByteDictionary dictionary) {
@@ -586,7 +586,7 @@ final class BlockTraceTable implements TraceTable {
         int resource = spanResource()[span];
         return services == null || services.types()[resource] != ValueType.STRING
                 ? dictionary.intern(new byte[0])
-                : StoredTrees.intern(
+                : StoredSpanTrees.intern(
                         dictionary, services.strings(), (int) services.values()[resource]);
     }
 

@@ -1,6 +1,6 @@
 package io.tempo.core.block;
 
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.TraceId;
@@ -30,7 +30,8 @@ public final class BlockWriter implements AutoCloseable {
 
     static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
-    private static final RateLimitedLogger CLOCK_WARNINGS = new RateLimitedLogger(BlockWriter.class);
+    private static final RateLimitedLogger CLOCK_WARNINGS =
+            new RateLimitedLogger(BlockWriter.class);
 
     private static final long NANOS = 1_000_000_000;
 
@@ -39,7 +40,7 @@ public final class BlockWriter implements AutoCloseable {
     private final OutputStream data;
     private final ParquetWriter parquet;
     private final WrittenTraces written = new WrittenTraces();
-    private RowGroupCutter rowGroups;
+    private RowGroupSplitter rowGroups;
     private TraceId last;
     private BlockMeta meta;
     private boolean published;
@@ -52,7 +53,7 @@ public final class BlockWriter implements AutoCloseable {
      * @throws IOException what the sink throws
      */
     public BlockWriter(BlockSpec spec, BlockSink sink) throws IOException {
-        this(spec, sink, RowGroupCutter.MAX_COPIED_BYTES);
+        this(spec, sink, RowGroupSplitter.MAX_COPIED_BYTES);
     }
 
     BlockWriter(BlockSpec spec, BlockSink sink, long mostCopiedBytes) throws IOException {
@@ -67,7 +68,8 @@ public final class BlockWriter implements AutoCloseable {
             throw e;
         }
         rowGroups =
-                new RowGroupCutter(parquet, schema, spec.rowGroupBytes(), mostCopiedBytes, written);
+                new RowGroupSplitter(
+                        parquet, schema, spec.rowGroupBytes(), mostCopiedBytes, written);
     }
 
     /**
@@ -126,7 +128,7 @@ public final class BlockWriter implements AutoCloseable {
         rowGroups.add(traces, from, to);
         int[] firstSpan = traces.layout.traceSpanStart;
         for (int i = firstSpan[from]; i < firstSpan[to] && !mayHaveLogRecords; i++) {
-            mayHaveLogRecords = LoggedExceptions.isSpan(traces.columns, traces.layout.spans[i]);
+            mayHaveLogRecords = LogRecordSpans.isSpan(traces.columns, traces.layout.spans[i]);
         }
         last = traces.id(to - 1);
     }
@@ -243,9 +245,10 @@ public final class BlockWriter implements AutoCloseable {
         if (startsAfterEnd && lineage == null && end.equals(spec.latest())) {
             CLOCK_WARNINGS.warn(
                     spec.tenantId(),
-                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly after their arrival:"
-                            + " this machine's clock is behind, or a sender's is ahead. Queries find them only if the"
-                            + " range includes their arrival, and retention counts from it",
+                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly"
+                        + " after their arrival: this machine's clock is behind, or a sender's is"
+                        + " ahead. Queries find them only if the range includes their arrival, and"
+                        + " retention counts from it",
                     spec.tenantId(),
                     Instant.EPOCH.plusNanos(latestStart),
                     end);

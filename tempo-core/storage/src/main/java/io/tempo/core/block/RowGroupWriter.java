@@ -9,7 +9,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.model.BigEndian;
-import io.tempo.core.model.Divisor;
+import io.tempo.core.model.FastDivisor;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.parquet.LeafData;
@@ -227,7 +227,7 @@ public final class RowGroupWriter {
         columnLeaves(spanRoutes, c.spanAttributes, spanLists);
         spareLeaves("Spans.list.element.DedicatedAttributes.", spanLists);
         for (int i = 0; i < BlockSchema.BUCKET_SECONDS.length; i++) {
-            Divisor step = new Divisor(BlockSchema.BUCKET_SECONDS[i] * 1_000_000_000L);
+            FastDivisor step = new FastDivisor(BlockSchema.BUCKET_SECONDS[i] * 1_000_000_000L);
             put(schema.spanStartRounded[i], () -> buckets(step));
         }
     }
@@ -401,7 +401,7 @@ public final class RowGroupWriter {
         return Leaves.numbers(levels.spans, n, numbers);
     }
 
-    private LeafData buckets(Divisor stepNanos) {
+    private LeafData buckets(FastDivisor stepNanos) {
         int n = levels.spans.count();
         long[] numbers = scratch.numbers(n);
         for (int i = 0; i < n; i++) {
@@ -414,7 +414,7 @@ public final class RowGroupWriter {
      * The number of the interval that a start lies in; intervals include their right end, not their
      * left.
      */
-    static int bucket(long startNanos, Divisor stepNanos) {
+    static int bucket(long startNanos, FastDivisor stepNanos) {
         return startNanos == 0 ? 0 : (int) stepNanos.divide(startNanos - 1);
     }
 

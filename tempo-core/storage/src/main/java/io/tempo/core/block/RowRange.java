@@ -6,10 +6,10 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.LevelPositionCache;
 import io.tempo.core.parquet.ParquetException;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.Rows;
-import io.tempo.core.parquet.SeenLevels;
+import io.tempo.core.parquet.RowSelection;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -23,8 +23,8 @@ import java.util.function.IntUnaryOperator;
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
  * #structure} and the trace ids; those of a whole row group, and some {@link #spanStarts}, stay in
- * the file's cache. So do the leaves of a query's {@linkplain Rows#areSparse sparse} rows. Not
- * thread-safe.
+ * the file's cache. So do the leaves of a query's {@linkplain RowSelection#areSparse sparse} rows.
+ * Not thread-safe.
  */
 public final class RowRange {
 
@@ -38,9 +38,9 @@ public final class RowRange {
     private static final double PAGE_SPANS = 4096;
 
     private final String name;
-    private final Rows selected;
+    private final RowSelection selected;
     private final boolean whole;
-    private final SeenLevels levels = new SeenLevels();
+    private final LevelPositionCache levels = new LevelPositionCache();
 
     /** By leaf, what is shared with the cache, which may evict it; null unless rows are cached. */
     private final Map<Integer, LeafData> cachedLeaves;
@@ -62,10 +62,11 @@ public final class RowRange {
             int rowGroup,
             int fromRow,
             int toRow) {
-        this(schema, file, name, rowGroup, Rows.range(fromRow, toRow));
+        this(schema, file, name, rowGroup, RowSelection.range(fromRow, toRow));
     }
 
-    private RowRange(BlockSchema schema, ParquetFile file, String name, int rowGroup, Rows rows) {
+    private RowRange(
+            BlockSchema schema, ParquetFile file, String name, int rowGroup, RowSelection rows) {
         this.schema = schema;
         this.file = file;
         this.name = name;
@@ -206,6 +207,7 @@ public final class RowRange {
             throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
         }
     }
+
     /** The definition levels of a leaf; of the whole row group, which this has to be. */
     byte[] readDefinitionLevels(int leaf) throws IOException {
         try {
@@ -431,7 +433,11 @@ public final class RowRange {
             int r = repetition[i];
             int d = definition[i];
             if (r > previous || i == 0 && r != 0) {
-                throw damaged(leaf, "has an invalid repetition level at entry " + i + " (the previous entry is undefined)");
+                throw damaged(
+                        leaf,
+                        "has an invalid repetition level at entry "
+                                + i
+                                + " (the previous entry is undefined)");
             }
             previous = d;
             traces += begins(0, r, d);
@@ -539,7 +545,10 @@ public final class RowRange {
             if (strings.length(id) != TraceId.BYTES) {
                 throw damaged(
                         schema.traceId,
-                        "has an id of " + strings.length(id) + " bytes in row " + selected.get(row));
+                        "has an id of "
+                                + strings.length(id)
+                                + " bytes in row "
+                                + selected.get(row));
             }
             TraceId traceId = TraceId.fromBytes(strings.bytes(), strings.offset(id));
             ids[2 * row] = traceId.high();

@@ -193,7 +193,7 @@ final class TableAttributes {
             return Optional.empty();
         }
         if (rows.file.isRemote()) {
-            ReadAhead ahead = new ReadAhead(rows);
+            ColumnPrefetcher ahead = new ColumnPrefetcher(rows);
             ahead.addDictionary(places.getFirst());
             ahead.addDictionary(leaves.key());
             ahead.read();
@@ -202,7 +202,7 @@ final class TableAttributes {
     }
 
     /** Adds the leaves that {@link #column} decodes. */
-    void addValues(String key, boolean mayBeText, ReadAhead ahead) throws IOException {
+    void addValues(String key, boolean mayBeText, ColumnPrefetcher ahead) throws IOException {
         List<Integer> places = leavesOf(key);
         places.forEach(ahead::add);
         if (!places.isEmpty()) {
@@ -214,19 +214,19 @@ final class TableAttributes {
     }
 
     /** Adds the leaves that {@link #addKeys} decodes. */
-    void addKeys(ReadAhead ahead) {
+    void addKeys(ColumnPrefetcher ahead) {
         ahead.addDictionary(leaves.key());
     }
 
     /** Adds the leaves of all attributes. */
-    void addAll(ReadAhead ahead) {
+    void addAll(ColumnPrefetcher ahead) {
         ahead.add(serviceNameLeaf);
         own.forEach(leaf -> ahead.add(leaf.leaf()));
         addGenericLeaves(true, ahead);
     }
 
     /** Adds the leaves that may have values of a key. */
-    void addValues(String key, ProbedLeaves probed) throws IOException {
+    void addValues(String key, LeafColumnSearch probed) throws IOException {
         leavesOf(key).forEach(probed::add);
         if (mayBeGeneric(key)) {
             probed.addGeneric(leaves);
@@ -234,13 +234,13 @@ final class TableAttributes {
     }
 
     /** Adds the leaves with the values of all attributes. */
-    void addAll(ProbedLeaves probed) {
+    void addAll(LeafColumnSearch probed) {
         probed.add(serviceNameLeaf);
         own.forEach(leaf -> probed.add(leaf.leaf()));
         probed.addGeneric(leaves);
     }
 
-    private void addGenericLeaves(boolean withTexts, ReadAhead ahead) {
+    private void addGenericLeaves(boolean withTexts, ColumnPrefetcher ahead) {
         ahead.add(leaves.key(), leaves.valueInt(), leaves.valueDouble(), leaves.valueBool());
         if (rows.bounds(leaves.isArray()).map(flags -> flags.max() > 0).orElse(true)) {
             ahead.add(leaves.isArray());

@@ -14,7 +14,7 @@
  *   <li>Reading whole spans: {@code BlockReader}, with {@code TraceLocator} and
  *       {@code SpanAssembler}.
  *   <li>Reading columns for queries: {@code BlockTraceTable}, with {@code RowRange},
- *       {@code TableAttributes} and {@code StoredTrees}.
+ *       {@code TableAttributes} and {@code StoredSpanTrees}.
  * </ul>
  */
 package io.tempo.core.block;

@@ -122,7 +122,7 @@ final class ChunkDecoder {
         checkEntries(chunk, pages);
         int max = chunk.leaf().maxDefinition();
         int valueCount =
-                known == null ? chunk.entries() : Levels.count(known, 0, known.length, max);
+                known == null ? chunk.entries() : LevelArrays.count(known, 0, known.length, max);
         ChunkDecoder decoder = new ChunkDecoder(chunk, dictionary, 0, valueCount, false, false);
         for (Page page : pages) {
             try {
@@ -187,9 +187,9 @@ final class ChunkDecoder {
             if (fromRow > 0 || toRow < Integer.MAX_VALUE) {
                 byte[] levels = new byte[count];
                 int max = chunk.leaf().maxRepetition();
-                RleDecoder.decode(body.repetition, Levels.width(max), max, levels, 0, count);
-                from = Levels.position(levels, 0, fromRow);
-                to = Levels.position(levels, 0, toRow);
+                RleDecoder.decode(body.repetition, LevelArrays.width(max), max, levels, 0, count);
+                from = LevelArrays.position(levels, 0, fromRow);
+                to = LevelArrays.position(levels, 0, toRow);
             }
         }
         int fromValue = from;
@@ -198,9 +198,9 @@ final class ChunkDecoder {
         if (definition != null) {
             int max = chunk.leaf().maxDefinition();
             levels(body.definition, max, definition, count);
-            fromValue = Levels.count(definition, entries, entries + from, max);
-            toValue = fromValue + Levels.count(definition, entries + from, entries + to, max);
-            present = toValue + Levels.count(definition, entries + to, entries + count, max);
+            fromValue = LevelArrays.count(definition, entries, entries + from, max);
+            toValue = fromValue + LevelArrays.count(definition, entries + from, entries + to, max);
+            present = toValue + LevelArrays.count(definition, entries + to, entries + count, max);
             System.arraycopy(definition, entries + from, definition, entries, to - from);
         }
         int first = values;
@@ -232,7 +232,7 @@ final class ChunkDecoder {
         int present = count;
         if (known != null) {
             int max = chunk.leaf().maxDefinition();
-            present = Levels.count(known, entries, entries + count, max);
+            present = LevelArrays.count(known, entries, entries + count, max);
         }
         ByteSource in;
         if (page.type() == PageType.DATA_PAGE_V2) {
@@ -272,7 +272,7 @@ final class ChunkDecoder {
             try {
                 ByteSource in = decoder.definitionLevels(page);
                 int max = chunk.leaf().maxDefinition();
-                RleDecoder.decode(in, Levels.width(max), max, levels, at, page.entries());
+                RleDecoder.decode(in, LevelArrays.width(max), max, levels, at, page.entries());
             } catch (MalformedException e) {
                 throw chunk.damaged(page.offset(), e);
             }
@@ -378,7 +378,7 @@ final class ChunkDecoder {
         if (definition != null) {
             int max = chunk.leaf().maxDefinition();
             levels(body.definition, max, definition, count);
-            present = Levels.count(definition, entries, entries + count, max);
+            present = LevelArrays.count(definition, entries, entries + count, max);
         }
         decodeValues(page, body.values.decompressed(), present);
         entries += count;
@@ -395,7 +395,7 @@ final class ChunkDecoder {
     }
 
     private void levels(ByteSource in, int max, byte[] out, int count) throws MalformedException {
-        RleDecoder.decode(in, Levels.width(max), max, out, entries, count);
+        RleDecoder.decode(in, LevelArrays.width(max), max, out, entries, count);
     }
 
     private void checkRows(Page page) throws MalformedException {
@@ -404,7 +404,7 @@ final class ChunkDecoder {
             throw new MalformedException("the page does not begin with a row");
         }
         if (page.rows() >= 0) {
-            int rows = Levels.count(repetition, entries, entries + count, 0);
+            int rows = LevelArrays.count(repetition, entries, entries + count, 0);
             if (rows != page.rows()) {
                 throw new MalformedException("%d rows, expected %d".formatted(rows, page.rows()));
             }

@@ -117,7 +117,7 @@ final class ChunkWriter implements AutoCloseable {
         }
         if (leaf.annotation() == Annotation.STRING && !isValid(data, mapped)) {
             dictionary.clear();
-            return write(leaf, wanted, TextCheck.repaired(data), distinct, rows, position);
+            return write(leaf, wanted, Utf8Validator.repaired(data), distinct, rows, position);
         }
         SplitBlockBloom bloom = null;
         if (wanted.encoding() == Encoding.DICTIONARY && !mapped) {
@@ -195,8 +195,8 @@ final class ChunkWriter implements AutoCloseable {
 
     private boolean isValid(LeafData data, boolean mapped) {
         return mapped
-                ? TextCheck.isValid(data.strings(), dictionary.used(), dictionary.size())
-                : TextCheck.isValid(data);
+                ? Utf8Validator.isValid(data.strings(), dictionary.used(), dictionary.size())
+                : Utf8Validator.isValid(data);
     }
 
     /**

@@ -64,7 +64,7 @@ final class LevelCache {
 
     /** The levels {@code [from, to)}, of which {@code max} is the largest possible. */
     Page page(byte[] levels, int from, int to, int max) {
-        int width = Levels.width(max);
+        int width = LevelArrays.width(max);
         Map<LevelKey, Page> pages = known(levels).pages;
         LevelKey key = new LevelKey(from, to, width);
         Page page = pages.get(key);
@@ -96,7 +96,7 @@ final class LevelCache {
     /** How many of the levels {@code [from, to)} are {@code level}. */
     int count(byte[] levels, int from, int to, int level) {
         return known(levels).counts.computeIfAbsent(
-                new CountKey(from, to, level), key -> Levels.count(levels, from, to, level));
+                new CountKey(from, to, level), key -> LevelArrays.count(levels, from, to, level));
     }
 
     PageCuts cuts(byte[] repetition, int entries, int pageEntries) {

@@ -30,7 +30,7 @@ record PageCuts(int[] entry, int[] row) {
                 while (end < entries && repetition[end] != 0) {
                     end++;
                 }
-                rows = Levels.count(repetition, at, end, 0);
+                rows = LevelArrays.count(repetition, at, end, 0);
             }
             page++;
             entry[page] = end;

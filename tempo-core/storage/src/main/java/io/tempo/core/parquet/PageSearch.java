@@ -52,7 +52,7 @@ public final class PageSearch {
     private static boolean mayHave(
             ChunkDecoder decoder, Page page, RequiredText text, BitSet wantedIds)
             throws MalformedException {
-        if (PagePart.isDictionary(page)) {
+        if (PartialPageDecoder.isDictionary(page)) {
             ByteSource ids = decoder.body(page).values().decompressed();
             return ids.remaining() > 0
                     && RleDecoder.hasAny(ids, ChunkDecoder.idWidth(ids), page.entries(), wantedIds);

@@ -5,7 +5,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.schema.ParquetSchema;
 import io.tempo.core.parquet.schema.PhysicalType;
-import io.tempo.core.tasks.SharedWork;
+import io.tempo.core.tasks.SingleFlight;
 
 import org.apache.parquet.format.PageType;
 
@@ -39,7 +39,7 @@ public final class ParquetFile {
     private final KeptParts kept;
     private final PageIndexes indexes;
     private final Fetcher fetcher;
-    private final DecodedBytes decoded;
+    private final DecodedMemoryTracker decoded;
     private final ReadThrottle gate;
     /** Dictionaries that were asked for and whose chunk has not been decoded since. */
     private final ConcurrentHashMap<ChunkMeta, ChunkDecoder.Dictionary> dictionaries =
@@ -50,7 +50,7 @@ public final class ParquetFile {
         this.kept = kept;
         this.indexes = new PageIndexes(footer, kept);
         this.fetcher = new Fetcher(reader, gate);
-        this.decoded = new DecodedBytes(gate);
+        this.decoded = new DecodedMemoryTracker(gate);
         this.gate = gate;
     }
 
@@ -127,7 +127,7 @@ public final class ParquetFile {
             Kind kind,
             Object part,
             Class<T> type,
-            SharedWork.Work<T, E> compute,
+            SingleFlight.Work<T, E> compute,
             ToLongFunction<T> bytes)
             throws E {
         return inTurn(
@@ -141,9 +141,9 @@ public final class ParquetFile {
                 });
     }
 
-    /** As {@link SharedWork#inTurn}, among the views of this file. */
-    public <T, E extends Exception> T inTurn(Object key, SharedWork.Work<T, E> work) throws E {
-        return SharedWork.inTurn(List.of(kept, key), gate::await, work);
+    /** As {@link SingleFlight#inTurn}, among the views of this file. */
+    public <T, E extends Exception> T inTurn(Object key, SingleFlight.Work<T, E> work) throws E {
+        return SingleFlight.inTurn(List.of(kept, key), gate::await, work);
     }
 
     /**
@@ -350,7 +350,7 @@ public final class ParquetFile {
     private static int rows(LeafData data) {
         return data.repetition() == null
                 ? data.entries()
-                : Levels.count(data.repetition(), 0, data.entries(), 0);
+                : LevelArrays.count(data.repetition(), 0, data.entries(), 0);
     }
 
     private static void checkWhole(ChunkMeta chunk, LeafData data) throws ParquetException {
@@ -367,7 +367,7 @@ public final class ParquetFile {
      * the pages that hold them, and the dictionary, if the chunk has an offset index.
      */
     public LeafData readRows(int rowGroup, int leaf, long fromRow, long toRow) throws IOException {
-        return readRows(rowGroup, leaf, fromRow, toRow, new SeenLevels());
+        return readRows(rowGroup, leaf, fromRow, toRow, new LevelPositionCache());
     }
 
     /**
@@ -375,7 +375,7 @@ public final class ParquetFile {
      *
      * @param seen by this method for the same rows of other columns
      */
-    public LeafData readRows(int rowGroup, int leaf, long fromRow, long toRow, SeenLevels seen)
+    public LeafData readRows(int rowGroup, int leaf, long fromRow, long toRow, LevelPositionCache seen)
             throws IOException {
         ChunkMeta chunk = chunk(rowGroup, leaf);
         Objects.checkFromToIndex(fromRow, toRow, chunk.rows());
@@ -394,7 +394,7 @@ public final class ParquetFile {
     }
 
     /** Likewise for rows that need not be neighbours; each page is read and decoded once. */
-    public LeafData readRows(int rowGroup, int leaf, Rows rows, SeenLevels seen)
+    public LeafData readRows(int rowGroup, int leaf, RowSelection rows, LevelPositionCache seen)
             throws IOException {
         if (rows.isRange()) {
             return readRows(rowGroup, leaf, rows.from(), rows.to(), seen);
@@ -402,7 +402,7 @@ public final class ParquetFile {
         prefetchRows(rowGroup, new int[] {leaf}, rows);
         ChunkMeta chunk = chunk(rowGroup, leaf);
         PageOffsets offsets = indexes.offsets(chunk, fetcher);
-        RowGather gathered = new RowGather(chunk.leaf(), pinnedDictionary(chunk));
+        RowGatherer gathered = new RowGatherer(chunk.leaf(), pinnedDictionary(chunk));
         for (int from = 0, to = 0; from < rows.count(); from = to) {
             int first = rows.get(from);
             int end = offsets == null ? rows.to() : offsets.firstRow()[offsets.pageOf(first) + 1];
@@ -435,7 +435,7 @@ public final class ParquetFile {
     }
 
     private LeafData decodeRows(
-            ChunkMeta chunk, PageOffsets offsets, int from, int to, SeenLevels seen)
+            ChunkMeta chunk, PageOffsets offsets, int from, int to, LevelPositionCache seen)
             throws IOException {
         Pages pages = indexedPages(chunk, offsets, from, to);
         int first = offsets.pageOf(from);
@@ -443,8 +443,8 @@ public final class ParquetFile {
         int firstRow = offsets.firstRow()[first];
         int rows = offsets.firstRow()[end] - firstRow;
         Page page = pages.data().getFirst();
-        if (end - first == 1 && PagePart.isPossible(chunk.leaf(), page)) {
-            return PagePart.decode(
+        if (end - first == 1 && PartialPageDecoder.isPossible(chunk.leaf(), page)) {
+            return PartialPageDecoder.decode(
                     chunk, pages.dictionary(), page, rows, from - firstRow, to - firstRow, seen);
         }
         LeafData data = ChunkDecoder.decode(chunk, pages.dictionary(), pages.data());
@@ -799,7 +799,7 @@ public final class ParquetFile {
      * @param leaves whose pages are needed
      * @param dictionaryLeaves of which only the dictionary is needed
      */
-    public void hold(int rowGroup, Rows rows, int[] leaves, BitSet dictionaryLeaves)
+    public void hold(int rowGroup, RowSelection rows, int[] leaves, BitSet dictionaryLeaves)
             throws IOException {
         List<Fetcher.Range> ranges = new ArrayList<>();
         for (int leaf : leaves) {
@@ -830,11 +830,11 @@ public final class ParquetFile {
     public void prefetchRows(int rowGroup, int[] leaves, long fromRow, long toRow)
             throws IOException {
         Objects.checkFromToIndex(fromRow, toRow, rows(rowGroup));
-        prefetchRows(rowGroup, leaves, Rows.range((int) fromRow, (int) toRow));
+        prefetchRows(rowGroup, leaves, RowSelection.range((int) fromRow, (int) toRow));
     }
 
     /** Likewise for rows that need not be neighbours. */
-    public void prefetchRows(int rowGroup, int[] leaves, Rows rows) throws IOException {
+    public void prefetchRows(int rowGroup, int[] leaves, RowSelection rows) throws IOException {
         if (rows.count() == 0) {
             return;
         }
@@ -846,7 +846,7 @@ public final class ParquetFile {
     }
 
     /** Adds the pages that hold some rows, at least one, and the dictionary. */
-    private void addRows(ChunkMeta chunk, Rows rows, List<Fetcher.Range> ranges)
+    private void addRows(ChunkMeta chunk, RowSelection rows, List<Fetcher.Range> ranges)
             throws IOException {
         PageOffsets offsets = indexes.offsets(chunk, fetcher);
         if (offsets == null) {

@@ -40,7 +40,7 @@ final class RleDecoder {
 
     private static void checkLevels(byte[] levels, int from, int count, int max)
             throws MalformedException {
-        if (!Levels.anyLarger(levels, from, from + count, max)) {
+        if (!LevelArrays.anyLarger(levels, from, from + count, max)) {
             return;
         }
         int largest = 0;

@@ -68,12 +68,14 @@ public final class RowGroupCopier {
     /**
      * Copies a row group.
      *
-     * @throws RowMerge.SourceException with source 0, if the row group cannot be read or is damaged
+     * @throws RowMerger.SourceException with source 0, if the row group cannot be read or is
+     *     damaged
      * @throws IOException if the copy cannot be written
      */
     public void copy(int rowGroup, ParquetWriter out) throws IOException {
         out.beginRowGroup(file.rows(rowGroup));
-        FileRows ahead = new FileRows(file, rowGroup, 0, file.rows(rowGroup), READ_AHEAD_BYTES);
+        FileRowSource ahead =
+                new FileRowSource(file, rowGroup, 0, file.rows(rowGroup), READ_AHEAD_BYTES);
         for (Leaf leaf : file.schema().leaves()) {
             ChunkMeta stored = file.chunk(rowGroup, leaf.ordinal());
             ByteSource pages;
@@ -83,7 +85,7 @@ public final class RowGroupCopier {
                 pages = file.checkedPages(stored);
                 chunk = chunk(stored, out.position() - stored.start());
             } catch (IOException e) {
-                throw new RowMerge.SourceException(0, e);
+                throw new RowMerger.SourceException(0, e);
             }
             out.copyColumn(chunk, pages);
         }

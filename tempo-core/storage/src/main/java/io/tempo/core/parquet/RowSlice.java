@@ -46,15 +46,15 @@ final class RowSlice {
         int first = from;
         int end = to;
         if (data.repetition() != null) {
-            first = Levels.position(data.repetition(), 0, from);
-            end = Levels.position(data.repetition(), first, to - from);
+            first = LevelArrays.position(data.repetition(), 0, from);
+            end = LevelArrays.position(data.repetition(), first, to - from);
         }
         int firstValue = first;
         int endValue = end;
         if (data.definition() != null) {
             int max = leaf.maxDefinition();
-            firstValue = Levels.count(data.definition(), 0, first, max);
-            endValue = firstValue + Levels.count(data.definition(), first, end, max);
+            firstValue = LevelArrays.count(data.definition(), 0, first, max);
+            endValue = firstValue + LevelArrays.count(data.definition(), first, end, max);
         }
         int[] ids = copy(data.ids(), firstValue, endValue);
         ByteStrings strings = data.strings();

@@ -15,7 +15,7 @@
  *   <li>The content of a column, in both directions: {@code LeafData}.
  *   <li>Encodings and compression: {@code BitPacking}, {@code RleEncoder}, {@code DeltaEncoder},
  *       {@code Compressor}, and their decoders.
- *   <li>Merging files: {@code RowMerge}, with {@code RowSource}, {@code RowOrder} and
+ *   <li>Merging files: {@code RowMerger}, with {@code RowSource}, {@code RowOrder} and
  *       {@code RowGroupCopier}.
  * </ul>
  */

@@ -38,12 +38,12 @@ record BlockFragmentSource(BlockStore store, BlockMeta meta) implements Fragment
     }
 
     @Override
-    public Fingerprints fingerprints(int run) throws IOException {
+    public TraceIdFingerprints fingerprints(int run) throws IOException {
         ParquetFile file = store.open(meta).file();
-        Fingerprints known =
-                file.kept(ColumnCache.Kind.TRACE_FINGERPRINTS, run, Fingerprints.class);
+        TraceIdFingerprints known =
+                file.kept(ColumnCache.Kind.TRACE_FINGERPRINTS, run, TraceIdFingerprints.class);
         if (known == null) {
-            known = new Fingerprints(ids(run));
+            known = new TraceIdFingerprints(ids(run));
             file.keep(ColumnCache.Kind.TRACE_FINGERPRINTS, run, known, known.memoryBytes());
         }
         return known;

@@ -6,7 +6,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 
 /**
- * Finds the spans of a {@link PossibleDuplicate} that its originals have too. Two spans are the
- * same if a merge would keep only one of them: they have the same ids, kind and content.
+ * Finds the spans of a {@link PossiblyDuplicateBlock} that its originals have too. Two spans are
+ * the same if a merge would keep only one of them: they have the same ids, kind and content.
  *
  * <p>Traces are compared range by range of their ids, so the memory does not grow with the size of
  * the blocks. For one thread.
@@ -34,7 +34,7 @@ public final class DuplicateSpans {
 
     private DuplicateSpans(
             BlockStore store,
-            PossibleDuplicate candidate,
+            PossiblyDuplicateBlock candidate,
             long maxBytes,
             boolean comparesLargeTraces) {
         this.originals =
@@ -51,18 +51,21 @@ public final class DuplicateSpans {
      * @param maxBytes heap bytes for the originals' traces. A larger trace is compared with one
      *     original at a time
      */
-    public static DuplicateSpans of(BlockStore store, PossibleDuplicate candidate, long maxBytes) {
+    public static DuplicateSpans of(
+            BlockStore store, PossiblyDuplicateBlock candidate, long maxBytes) {
         return new DuplicateSpans(store, candidate, maxBytes, true);
     }
 
     /**
      * Whether the originals have every span of the block; false if a trace takes more than {@link
-     * TraceBatches#MAX_BYTES}.
+     * SplitTraceBatches#MAX_BYTES}.
      *
      * @throws IOException as {@link #in}
      */
-    public static boolean areAll(BlockStore store, PossibleDuplicate candidate) throws IOException {
-        DuplicateSpans spans = new DuplicateSpans(store, candidate, TraceBatches.MAX_BYTES, false);
+    public static boolean areAll(BlockStore store, PossiblyDuplicateBlock candidate)
+            throws IOException {
+        DuplicateSpans spans =
+                new DuplicateSpans(store, candidate, SplitTraceBatches.MAX_BYTES, false);
         BlockReader reader = store.open(candidate.block());
         try {
             for (int group = 0; group < reader.rowGroupCount(); group++) {
@@ -91,17 +94,17 @@ public final class DuplicateSpans {
         }
         try {
             TraceIds ids = JoinedTable.idsOf(table);
-            List<TraceBatches.Share> shares = new ArrayList<>();
+            List<SplitTraceBatches.Share> shares = new ArrayList<>();
             for (Original original : originals) {
-                shares.add(new TraceBatches.Share(original.source, original.among(ids)));
+                shares.add(new SplitTraceBatches.Share(original.source, original.among(ids)));
             }
             int[] start = table.traceSpanStart();
             int from = 0;
             for (int to = 1; to <= ids.size(); to++) {
                 if (to == ids.size() || start[to] - start[from] > RANGE_SPANS) {
-                    List<TraceBatches.Share> range =
+                    List<SplitTraceBatches.Share> range =
                             between(shares, ids.get(from), ids.get(to - 1));
-                    new TraceBatches(range, maxBytes, Thread.currentThread()::isInterrupted)
+                    new SplitTraceBatches(range, maxBytes, Thread.currentThread()::isInterrupted)
                             .forEach(new Comparison(table, ids, range, duplicates));
                     from = to;
                 }
@@ -114,10 +117,12 @@ public final class DuplicateSpans {
         }
     }
 
-    private static List<TraceBatches.Share> between(
-            List<TraceBatches.Share> shares, TraceId first, TraceId last) {
+    private static List<SplitTraceBatches.Share> between(
+            List<SplitTraceBatches.Share> shares, TraceId first, TraceId last) {
         return shares.stream()
-                .map(all -> new TraceBatches.Share(all.source(), all.traces().between(first, last)))
+                .map(all ->
+                        new SplitTraceBatches.Share(
+                                all.source(), all.traces().between(first, last)))
                 .toList();
     }
 
@@ -159,16 +164,16 @@ public final class DuplicateSpans {
     }
 
     /** Compares batches of the originals' traces with a table of the block. */
-    private final class Comparison implements TraceBatches.Visitor {
+    private final class Comparison implements SplitTraceBatches.Visitor {
         private final TraceTable table;
         private final TraceIds ids;
-        private final List<TraceBatches.Share> shares;
+        private final List<SplitTraceBatches.Share> shares;
         private final BitSet duplicates;
 
         Comparison(
                 TraceTable table,
                 TraceIds ids,
-                List<TraceBatches.Share> shares,
+                List<SplitTraceBatches.Share> shares,
                 BitSet duplicates) {
             this.table = table;
             this.ids = ids;
@@ -203,7 +208,7 @@ public final class DuplicateSpans {
         @Override
         public void tooLarge(TraceId trace) throws IOException {
             TraceIds id = TraceIds.of(List.of(trace));
-            for (TraceBatches.Share share : shares) {
+            for (SplitTraceBatches.Share share : shares) {
                 if (comparesLargeTraces && share.traces().contains(trace)) {
                     List<TraceTable> fragment =
                             share.source().fragments(id, ReadThrottle.OPEN).orElseThrow();

@@ -33,8 +33,8 @@ public interface FragmentSource extends FragmentReader {
     TraceIds ids(int run) throws IOException;
 
     /** The trace ids of one run, in abridged form. */
-    default Fingerprints fingerprints(int run) throws IOException {
-        return new Fingerprints(ids(run));
+    default TraceIdFingerprints fingerprints(int run) throws IOException {
+        return new TraceIdFingerprints(ids(run));
     }
 
     /** The wanted traces of which this source has a fragment. */

@@ -61,7 +61,7 @@ public final class JoinedTable implements TraceTable {
     private static final int STATUS_ERROR = 2;
 
     private final List<TraceTable> fragments;
-    private final FragmentReads reads;
+    private final ParallelFragmentReads reads;
     private final boolean keepsRepeats;
     private final TraceIds ids;
 
@@ -74,7 +74,8 @@ public final class JoinedTable implements TraceTable {
      */
     private final List<TraceTable> origins;
 
-    private final Map<AttributeScope, JoinedOwners> owners = new EnumMap<>(AttributeScope.class);
+    private final Map<AttributeScope, JoinedPositionMap> owners =
+            new EnumMap<>(AttributeScope.class);
     private final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
     private final Map<StringField, StringColumn> strings = new EnumMap<>(StringField.class);
     private final Map<AttributeScope, Map<String, Optional<AttributeColumn>>> attributes =
@@ -85,17 +86,17 @@ public final class JoinedTable implements TraceTable {
 
     /** Joins tables whose traces ascend by id. Reads only the ids. */
     public JoinedTable(List<TraceTable> fragments) {
-        this(fragments, new FragmentReads(ReadThrottle.OPEN));
+        this(fragments, new ParallelFragmentReads(ReadThrottle.OPEN));
     }
 
-    JoinedTable(List<TraceTable> fragments, FragmentReads reads) {
+    JoinedTable(List<TraceTable> fragments, ParallelFragmentReads reads) {
         this(fragments, fragments, reads, false);
     }
 
     private JoinedTable(
             List<TraceTable> fragments,
             List<TraceTable> origins,
-            FragmentReads reads,
+            ParallelFragmentReads reads,
             boolean keepsRepeats) {
         this.reads = reads;
         this.fragments = fragments;
@@ -223,16 +224,16 @@ public final class JoinedTable implements TraceTable {
         return spanScope;
     }
 
-    private JoinedOwners owners(AttributeScope scope) {
-        JoinedOwners known = owners.get(scope);
+    private JoinedPositionMap owners(AttributeScope scope) {
+        JoinedPositionMap known = owners.get(scope);
         if (known == null) {
             known =
                     switch (scope) {
                         case SPAN -> joinSpans();
                         case RESOURCE ->
-                                JoinedOwners.appended(fragments, TraceTable::resourceCount);
+                                JoinedPositionMap.appended(fragments, TraceTable::resourceCount);
                         case INSTRUMENTATION ->
-                                JoinedOwners.appended(fragments, TraceTable::scopeCount);
+                                JoinedPositionMap.appended(fragments, TraceTable::scopeCount);
                         case EVENT -> belowSpans(TraceTable::spanEventStart);
                         case LINK -> belowSpans(TraceTable::spanLinkStart);
                     };
@@ -241,17 +242,18 @@ public final class JoinedTable implements TraceTable {
         return known;
     }
 
-    private JoinedOwners joinSpans() {
+    private JoinedPositionMap joinSpans() {
         if (keepsRepeats) {
             readAhead(List.of(TableColumn.Derived.STRUCTURE));
-            return JoinedOwners.below(fragments, traces, traceCount(), TraceTable::traceSpanStart);
+            return JoinedPositionMap.below(
+                    fragments, traces, traceCount(), TraceTable::traceSpanStart);
         }
         JoinedTable all = new JoinedTable(fragments, origins, reads, true);
         return all.owners(SPAN).without(RepeatedSpans.in(all));
     }
 
-    private JoinedOwners belowSpans(Function<TraceTable, int[]> firstChild) {
-        return JoinedOwners.below(fragments, owners(SPAN).positions, spanCount(), firstChild);
+    private JoinedPositionMap belowSpans(Function<TraceTable, int[]> firstChild) {
+        return JoinedPositionMap.below(fragments, owners(SPAN).positions, spanCount(), firstChild);
     }
 
     @Override

@@ -92,7 +92,7 @@ public final class LocalObjectStore implements ObjectStore {
         this.scratch = new ScratchDirectory(this.root.resolve(SCRATCH));
         try {
             guard.check();
-        } catch (StoreAwayException away) {
+        } catch (StoreUnmountedException away) {
             return;
         }
         DurableFiles.createDirectories(this.root);

@@ -92,7 +92,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         String expected = isNoted ? noted() : id;
         String found = read(root.resolve(FILE));
         if (!expected.isEmpty() && !expected.equals(found)) {
-            throw new StoreAwayException(
+            throw new StoreUnmountedException(
                     "%s is not the store that this server has used: %s. Mount its volume, or restore it. To use this folder instead, %s"
                             .formatted(
                                     root,

@@ -8,7 +8,7 @@ import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Divisor;
+import io.tempo.core.model.FastDivisor;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetFile;
@@ -187,10 +187,10 @@ class BlockWriterTest {
         "0, 0, 0, 0, 0",
     })
     void bucketsIncludeTheirRightEdge(long start, int s15, int s60, int s300, int s3600) {
-        assertThat(RowGroupWriter.bucket(start, new Divisor(15 * SECOND))).isEqualTo(s15);
-        assertThat(RowGroupWriter.bucket(start, new Divisor(60 * SECOND))).isEqualTo(s60);
-        assertThat(RowGroupWriter.bucket(start, new Divisor(300 * SECOND))).isEqualTo(s300);
-        assertThat(RowGroupWriter.bucket(start, new Divisor(3600 * SECOND))).isEqualTo(s3600);
+        assertThat(RowGroupWriter.bucket(start, new FastDivisor(15 * SECOND))).isEqualTo(s15);
+        assertThat(RowGroupWriter.bucket(start, new FastDivisor(60 * SECOND))).isEqualTo(s60);
+        assertThat(RowGroupWriter.bucket(start, new FastDivisor(300 * SECOND))).isEqualTo(s300);
+        assertThat(RowGroupWriter.bucket(start, new FastDivisor(3600 * SECOND))).isEqualTo(s3600);
     }
 
     @Test

@@ -117,7 +117,7 @@ class EncodingProperties {
             @ForAll @IntRange(max = 2000) int count)
             throws IOException, MalformedException {
         Random random = new Random(seed);
-        int width = Levels.width(max);
+        int width = LevelArrays.width(max);
         int[] ids = ids(random, count, width);
         byte[] levels = new byte[count];
         for (int i = 0; i < count; i++) {
@@ -140,7 +140,7 @@ class EncodingProperties {
             assertThat(oracle.readInt()).isEqualTo(level);
             atMax += level == max ? 1 : 0;
         }
-        assertThat(Levels.count(levels, 0, count, max)).isEqualTo(atMax);
+        assertThat(LevelArrays.count(levels, 0, count, max)).isEqualTo(atMax);
         if (atMax > 0) {
             ByteSource again = source(sink, 0);
             assertThatThrownBy(() -> RleDecoder.decode(again, width, max - 1, decoded, 0, count))

@@ -368,7 +368,7 @@ final class RandomColumns {
     static int rows(LeafData data) {
         return data.repetition() == null
                 ? data.entries()
-                : Levels.count(data.repetition(), 0, data.entries(), 0);
+                : LevelArrays.count(data.repetition(), 0, data.entries(), 0);
     }
 
     /** A leaf's entries as text, one each: equal if and only if the data means the same. */

@@ -3,7 +3,7 @@ package io.tempo.core.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.block.RowCopy;
+import io.tempo.core.block.RowCopier;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
@@ -67,9 +67,10 @@ class RowGroupCopierProperties {
                         RandomColumns.write(
                                 schema, RandomColumns.options(schema, random), List.of(written)));
         int[] chosen = random.ints(1 + random.nextInt(6), 0, count).sorted().distinct().toArray();
-        Rows rows = Rows.range(0, count).select(chosen);
+        RowSelection rows = RowSelection.range(0, count).select(chosen);
 
-        ParquetFile copy = RowCopy.open(RowCopy.write(file, 0, rows, Long.MAX_VALUE).orElseThrow());
+        ParquetFile copy =
+                RowCopier.open(RowCopier.write(file, 0, rows, Long.MAX_VALUE).orElseThrow());
 
         for (Leaf leaf : schema.leaves()) {
             List<String> expected = new ArrayList<>();
@@ -80,7 +81,7 @@ class RowGroupCopierProperties {
             assertThat(RandomColumns.entries(leaf, copy.read(0, leaf.ordinal())))
                     .isEqualTo(expected);
         }
-        assertThat(RowCopy.write(file, 0, rows, 10)).isEmpty();
+        assertThat(RowCopier.write(file, 0, rows, 10)).isEmpty();
     }
 
     private static void checkRowGroup(
@@ -126,7 +127,7 @@ class RowGroupCopierProperties {
         try (ParquetWriter writer =
                 new ParquetWriter(new ByteArrayOutputStream(), schema, options, "test")) {
             assertThatThrownBy(() -> copier.copy(0, writer))
-                    .isInstanceOf(RowMerge.SourceException.class)
+                    .isInstanceOf(RowMerger.SourceException.class)
                     .hasMessageContaining("checksum")
                     .hasMessageContaining(schema.leaves().getFirst().path());
         }

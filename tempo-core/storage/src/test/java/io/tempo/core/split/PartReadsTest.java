@@ -16,8 +16,8 @@ final class PartReadsTest {
     void noPartWaitsForMemoryAfterTheGateHasRefusedOne() {
         RuntimeException revoked = new IllegalStateException("another job needs the memory");
         AtomicInteger requests = new AtomicInteger();
-        FragmentReads reads =
-                new FragmentReads(
+        ParallelFragmentReads reads =
+                new ParallelFragmentReads(
                         new ReadThrottle() {
                             @Override
                             public void beforeRead(long bytes) {

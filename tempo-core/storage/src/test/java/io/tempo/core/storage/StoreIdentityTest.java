@@ -87,7 +87,7 @@ class StoreIdentityTest {
                         identity::maintain);
         for (ThrowingCallable call : calls) {
             assertThatThrownBy(call)
-                    .isInstanceOf(StoreAwayException.class)
+                    .isInstanceOf(StoreUnmountedException.class)
                     .hasMessageContainingAll(root.toString(), advice);
         }
     }

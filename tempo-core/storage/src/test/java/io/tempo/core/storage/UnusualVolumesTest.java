@@ -34,8 +34,8 @@ final class UnusualVolumesTest {
 
     @Test
     void aVolumeWithoutASizeIsNeverFull() throws IOException {
-        assertThat(Disk.of(PROC).room()).isEqualTo(Disk.ENDLESS.room());
-        assertThat(Disk.of(folder).room().total())
+        assertThat(DiskCapacity.of(PROC).room()).isEqualTo(DiskCapacity.ENDLESS.room());
+        assertThat(DiskCapacity.of(folder).room().total())
                 .isEqualTo(Files.getFileStore(folder).getTotalSpace());
     }
 

@@ -4,7 +4,7 @@ import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 
 /**
- * Chooses the spans that stand for calls, in time linear in the spans. {@link Sidecars} are
+ * Chooses the spans that stand for calls, in time linear in the spans. {@link SidecarFilter} are
  * skipped. Each call is represented by exactly one span, which is one of these:
  *
  * <ul>
@@ -19,14 +19,14 @@ public final class CallFinder {
     private static final byte ERROR_BELOW = 2;
 
     private final CallSpans spans;
-    private final Sidecars sidecars;
+    private final SidecarFilter sidecars;
     private final int[] callers;
     private final boolean[] entersService;
     private final byte[] below;
 
     public CallFinder(CallSpans spans) {
         this.spans = spans;
-        sidecars = Sidecars.of(spans);
+        sidecars = SidecarFilter.of(spans);
         callers = sidecars.callers();
         entersService = new boolean[callers.length];
         below = new byte[callers.length];
@@ -45,7 +45,7 @@ public final class CallFinder {
         }
     }
 
-    Sidecars sidecars() {
+    SidecarFilter sidecars() {
         return sidecars;
     }
 

@@ -1,6 +1,6 @@
 package io.tempo.core.calls;
 
-import io.tempo.core.names.Infrastructure;
+import io.tempo.core.names.InfrastructureSignatures;
 
 /** What the name of a client span says about whether it is only a step of a call. */
 public enum CallStep {
@@ -16,10 +16,12 @@ public enum CallStep {
 
     /** Classifies a span. A checkout that fails counts as the call, since no query follows it. */
     public static CallStep of(String name, boolean hasError) {
-        if (Infrastructure.isLookUp(name) || (!hasError && Infrastructure.isPoolStep(name))) {
+        if (InfrastructureSignatures.isLookUp(name)
+                || (!hasError && InfrastructureSignatures.isPoolStep(name))) {
             return CERTAIN;
         }
-        return Infrastructure.isNetworkStep(name) || (!hasError && Infrastructure.isConnect(name))
+        return InfrastructureSignatures.isNetworkStep(name)
+                        || (!hasError && InfrastructureSignatures.isConnect(name))
                 ? CONNECTION
                 : NONE;
     }

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
  * The target of a call as its caller names it, which is the value of TraceQL's {@code
  * span:callTarget}.
  *
- * @param name the name of the {@linkplain io.tempo.core.names.Dependencies dependency}; "" if it is
- *     not known
+ * @param name the name of the {@linkplain io.tempo.core.names.DependencyNamer dependency}; "" if it
+ *     is not known
  * @param rpcService the interface of a remote procedure call; "" for other calls
  */
 public record CallTarget(Kind kind, String name, String rpcService) {

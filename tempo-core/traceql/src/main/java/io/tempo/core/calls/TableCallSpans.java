@@ -3,16 +3,16 @@ package io.tempo.core.calls;
 import com.google.common.base.Suppliers;
 
 import io.tempo.core.columns.CallParents;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.names.NameList;
+import io.tempo.core.names.NameDictionary;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
@@ -30,15 +30,18 @@ final class TableCallSpans implements CallSpans {
 
     /** A span with one of these attributes is a call, even if it is named like a step. */
     private static final List<String> OF_CALLS =
-            Stream.of(Conventions.HTTP_METHOD, Conventions.HTTP_STATUS, Conventions.RPC_SYSTEM)
+            Stream.of(
+                            SemanticConventions.HTTP_METHOD,
+                            SemanticConventions.HTTP_STATUS,
+                            SemanticConventions.RPC_SYSTEM)
                     .flatMap(List::stream)
                     .toList();
 
     private final TraceTable table;
     private final long[] kinds;
     private final ServiceNamer services;
-    private final Proxies proxies;
-    private final Supplier<TargetReader> targets;
+    private final ProxyDetector proxies;
+    private final Supplier<CallTargetReader> targets;
     private IntFunction<SpanOutcome> outcomes;
     private StringColumn names;
     private IntUnaryOperator protocols;
@@ -50,11 +53,11 @@ final class TableCallSpans implements CallSpans {
         this.table = table;
         kinds = table.numbers(NumberField.SPAN_KIND);
         services = new ServiceNamer(table);
-        proxies = new Proxies(table);
-        targets = Suppliers.memoize(() -> new TargetReader(table));
+        proxies = new ProxyDetector(table);
+        targets = Suppliers.memoize(() -> new CallTargetReader(table));
     }
 
-    TargetReader targets() {
+    CallTargetReader targets() {
         return targets.get();
     }
 
@@ -91,7 +94,7 @@ final class TableCallSpans implements CallSpans {
         // A logged exception is no call, although the logs of a process may name another service
         // than its spans do.
         return services.idOf(span) != services.idOf(above)
-                && !(is(span, SpanKind.INTERNAL) && LoggedExceptions.spansOf(table).test(span));
+                && !(is(span, SpanKind.INTERNAL) && LogRecordSpans.spansOf(table).test(span));
     }
 
     @Override
@@ -129,7 +132,9 @@ final class TableCallSpans implements CallSpans {
         if (names == null) {
             names = table.strings(StringField.SPAN_NAME);
             steps = new CallStep[2 * names.strings().size()];
-            protocols = new NameList().attribute(table, AttributeScope.SPAN, OF_CALLS, _ -> "call");
+            protocols =
+                    new NameDictionary()
+                            .attribute(table, AttributeScope.SPAN, OF_CALLS, _ -> "call");
         }
         int name = names.ids()[span];
         boolean hasError = outcome(span) != SpanOutcome.OK;
@@ -137,7 +142,7 @@ final class TableCallSpans implements CallSpans {
         if (steps[at] == null) {
             steps[at] = CallStep.of(names.strings().text(name), hasError);
         }
-        return steps[at] != CallStep.NONE && protocols.applyAsInt(span) == NameList.NONE
+        return steps[at] != CallStep.NONE && protocols.applyAsInt(span) == NameDictionary.NONE
                 ? steps[at]
                 : CallStep.NONE;
     }

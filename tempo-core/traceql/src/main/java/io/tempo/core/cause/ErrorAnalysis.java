@@ -17,7 +17,7 @@ import java.util.Set;
  * @param origins the errors, at the spans in which they began; the cause of the failure comes first
  */
 public record ErrorAnalysis(
-        List<Integer> tops, Outcome outcome, Reach reach, List<Origin> origins) {
+        List<Integer> tops, TraceOutcome outcome, Reach reach, List<Origin> origins) {
     /**
      * How far up the error that failed a request was passed. The order is part of the stored
      * format.

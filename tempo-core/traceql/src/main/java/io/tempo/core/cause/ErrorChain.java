@@ -29,7 +29,7 @@ final class ErrorChain {
      * Lists each distinct error text once, at the deepest span that has it. The list is empty if
      * there is only one text.
      */
-    static List<TraceCause> of(SpanTree tree, SpanTexts texts, int cause) {
+    static List<TraceCause> of(SpanTree tree, SpanTextReader texts, int cause) {
         Map<String, TraceCause> byText = new LinkedHashMap<>();
         Set<String> codes = new HashSet<>();
         for (int span = cause;
@@ -62,7 +62,7 @@ final class ErrorChain {
      * programming error, such as a {@code NullPointerException}, describes another problem, so it
      * is skipped unless it repeats the code.
      */
-    static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
+    static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTextReader texts) {
         return above.stream()
                 .takeWhile(error -> texts.service(error.span()).equals(texts.service(bare.span())))
                 .filter(error -> !error.isBug() || error.repeats(bare))

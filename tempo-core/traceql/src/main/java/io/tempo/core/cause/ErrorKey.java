@@ -2,7 +2,7 @@ package io.tempo.core.cause;
 
 import com.google.common.hash.Hashing;
 
-import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.DependencyNamer;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -69,7 +69,7 @@ public record ErrorKey(
                 error.getName(),
                 error.getExceptionType(),
                 error.getCode(),
-                Dependencies.atAnyAddress(error.getPeer()),
+                DependencyNamer.atAnyAddress(error.getPeer()),
                 error.getWaitingFor().isEmpty() ? error.getMessage() : "");
     }
 
@@ -83,7 +83,7 @@ public record ErrorKey(
 
     /** The TraceQL condition for a masked message, in the field from which it was read. */
     public static String messageCondition(String field, String masked) {
-        return field.equals(RootCause.FIELD)
+        return field.equals(InnermostException.FIELD)
                 ? MessageNormalizer.containing(field, masked)
                 : MessageNormalizer.condition(field, masked);
     }

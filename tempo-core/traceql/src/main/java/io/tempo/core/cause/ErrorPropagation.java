@@ -2,7 +2,7 @@ package io.tempo.core.cause;
 
 import static io.tempo.core.cause.SpanTree.NONE;
 
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayDeque;
@@ -63,7 +63,7 @@ final class ErrorPropagation {
     static final int MAX_DEPTH = 200;
 
     private final SpanTree tree;
-    private final SpanTexts texts;
+    private final SpanTextReader texts;
     private final Map<Integer, Failure> failures = new HashMap<>();
 
     /**
@@ -112,7 +112,7 @@ final class ErrorPropagation {
             String statement,
             String message) {}
 
-    ErrorPropagation(SpanTree tree, SpanTexts texts) {
+    ErrorPropagation(SpanTree tree, SpanTextReader texts) {
         this.tree = tree;
         this.texts = texts;
         int[] spans = tree.downFrom(tree.roots());
@@ -577,7 +577,8 @@ final class ErrorPropagation {
                 tree.is(parent, SpanKind.CONSUMER)
                         || (!tree.is(parent, SpanKind.PRODUCER)
                                 && texts.service(parent).equals(texts.service(span))
-                                && texts.ofSpan(parent, Conventions.MESSAGING_SYSTEM).isPresent());
+                                && texts.ofSpan(parent, SemanticConventions.MESSAGING_SYSTEM)
+                                        .isPresent());
         return mark.isEmpty() && isBatch ? "span " + span : mark;
     }
 

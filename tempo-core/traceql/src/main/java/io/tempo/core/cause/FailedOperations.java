@@ -12,7 +12,7 @@ final class FailedOperations {
 
     private FailedOperations() {}
 
-    static List<TraceCall> of(SpanTree tree, SpanTexts texts) {
+    static List<TraceCall> of(SpanTree tree, SpanTextReader texts) {
         Map<List<String>, TraceCall.Builder> calls = new LinkedHashMap<>();
         for (int span : tree.spans()) {
             if (tree.hasFailed(span) && calls.size() < TraceDetails.MAX_CALLS) {

@@ -20,7 +20,7 @@ final class HandledExceptions {
      * exception once. An exception that repeats the error of a failed span is left out, since
      * applications log what they catch from a call.
      */
-    static List<Integer> of(SpanTree tree, SpanTexts texts) {
+    static List<Integer> of(SpanTree tree, SpanTextReader texts) {
         if (!tree.hasLogged()) {
             return List.of();
         }

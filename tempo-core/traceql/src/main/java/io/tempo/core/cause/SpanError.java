@@ -3,11 +3,11 @@ package io.tempo.core.cause;
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Ints;
 
-import io.tempo.core.cause.SpanTexts.Value;
-import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.cause.SpanTextReader.Value;
+import io.tempo.core.columns.LogRecordSpans;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.DependencyNamer;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.tempopb.TraceCause;
@@ -72,7 +72,7 @@ final class SpanError {
             Pattern.compile("(?i)\\P{L}*|.*(not.?found|unknown|unmatched|no.?route).*");
 
     private final SpanTree tree;
-    private final SpanTexts texts;
+    private final SpanTextReader texts;
     private final int span;
     private Value type = Value.ABSENT;
     private Value message = Value.ABSENT;
@@ -95,7 +95,7 @@ final class SpanError {
     /** A log record: its event, and the row of the span or stored record that has the event. */
     private record Logged(int row, int event) {}
 
-    private SpanError(SpanTree tree, SpanTexts texts, int span) {
+    private SpanError(SpanTree tree, SpanTextReader texts, int span) {
         this.tree = tree;
         this.texts = texts;
         this.span = span;
@@ -106,7 +106,7 @@ final class SpanError {
      *
      * @param row the position of either in the table
      */
-    static SpanError of(SpanTree tree, SpanTexts texts, int row) {
+    static SpanError of(SpanTree tree, SpanTextReader texts, int row) {
         boolean isLogged = tree.isLogged(row);
         int span = isLogged && tree.parent(row) != SpanTree.NONE ? tree.parent(row) : row;
         SpanError error = new SpanError(tree, texts, span);
@@ -119,7 +119,7 @@ final class SpanError {
                 error.hasText() || !tree.hasFailed(span)
                         ? null
                         : error.mostSevereLogged().orElse(null);
-        if (logged != null && error.severity(logged) >= LoggedExceptions.ERROR_SEVERITY) {
+        if (logged != null && error.severity(logged) >= LogRecordSpans.ERROR_SEVERITY) {
             error.readLogged(logged);
         }
         error.readRest();
@@ -136,7 +136,7 @@ final class SpanError {
      * Reads the error of a span without its log records. Only such errors decide whether and where
      * a request failed, so that this is the same before and after the records arrive.
      */
-    static SpanError ofSpanAlone(SpanTree tree, SpanTexts texts, int span) {
+    static SpanError ofSpanAlone(SpanTree tree, SpanTextReader texts, int span) {
         SpanError error = new SpanError(tree, texts, span);
         error.readException();
         error.readRest();
@@ -177,10 +177,10 @@ final class SpanError {
         Value severity =
                 logged.event < texts.firstEvent(logged.row)
                         ? Value.ABSENT
-                        : texts.ofEvent(logged.event, LoggedExceptions.SEVERITY);
+                        : texts.ofEvent(logged.event, LogRecordSpans.SEVERITY);
         return severity.isNumber()
                 ? Long.parseLong(severity.text())
-                : LoggedExceptions.ERROR_SEVERITY;
+                : LogRecordSpans.ERROR_SEVERITY;
     }
 
     private long nanos(Logged logged) {
@@ -218,7 +218,7 @@ final class SpanError {
      */
     boolean isLoggedApartFrom(int other) {
         return isLogged
-                && (severity(record) < LoggedExceptions.ERROR_SEVERITY
+                && (severity(record) < LogRecordSpans.ERROR_SEVERITY
                         || nanos(record) < tree.start(other));
     }
 
@@ -248,7 +248,8 @@ final class SpanError {
         for (int event = texts.lastEvent(span);
                 event >= texts.firstEvent(span) && !hasText();
                 event--) {
-            if (Conventions.isFailureEvent(texts.eventName(event)) && !texts.isLogged(event)) {
+            if (SemanticConventions.isFailureEvent(texts.eventName(event))
+                    && !texts.isLogged(event)) {
                 message = texts.reasonOf(event);
                 if (!message.isPresent() && !tree.hasErrorStatus(span)) {
                     message = new Value("event:name", texts.eventName(event), false);
@@ -259,13 +260,13 @@ final class SpanError {
 
     private void readCode() {
         hasException = hasText();
-        Value errorType = texts.ofSpan(span, List.of(Conventions.ERROR_TYPE));
+        Value errorType = texts.ofSpan(span, List.of(SemanticConventions.ERROR_TYPE));
         if (!hasException
                 && errorType.isPresent()
                 && CLASS_NAME.matcher(errorType.text()).matches()) {
             type = errorType;
         }
-        Value result = texts.ofSpan(span, Conventions.RESULT);
+        Value result = texts.ofSpan(span, SemanticConventions.RESULT);
         String grpc = texts.grpcStatus(span);
         if (texts.httpStatus(span) >= 400) {
             codeField = texts.httpStatusValue(span);
@@ -275,12 +276,12 @@ final class SpanError {
             codeField = texts.grpcStatusValue(span);
             protocol = texts.rpcSystem(span) + " ";
             code = grpc;
-        } else if (Conventions.isFailedResult(result.text())) {
+        } else if (SemanticConventions.isFailedResult(result.text())) {
             codeField = result;
             protocol = "result ";
             code = result.text();
         } else {
-            Value other = texts.ofSpan(span, Conventions.ERROR_CODE);
+            Value other = texts.ofSpan(span, SemanticConventions.ERROR_CODE);
             if (!other.text().equals(type.text())) {
                 codeField = other;
                 code = other.text();
@@ -300,7 +301,7 @@ final class SpanError {
             message = texts.statusMessage(span);
         }
         if (!isInformative(message)) {
-            message = texts.ofSpan(span, Conventions.ERROR_MESSAGE);
+            message = texts.ofSpan(span, SemanticConventions.ERROR_MESSAGE);
         }
         if (!isInformative(message)) {
             message = Value.ABSENT;
@@ -371,7 +372,7 @@ final class SpanError {
 
     boolean isCancellation() {
         return tree.outcome(span) == SpanOutcome.CANCELLED
-                || Conventions.isClientAbort(type.text())
+                || SemanticConventions.isClientAbort(type.text())
                 || (mentions(CANCELLATION) && !isTimeout());
     }
 
@@ -394,7 +395,7 @@ final class SpanError {
 
     /** Whether a call only found no value, as after a cache miss. */
     boolean isNoValue() {
-        return isRefusal() && Conventions.isNoValue(message.text());
+        return isRefusal() && SemanticConventions.isNoValue(message.text());
     }
 
     /** Whether the error has an exception, or a message that says more than its HTTP status. */
@@ -411,7 +412,7 @@ final class SpanError {
     boolean isOnlyAnEvent() {
         return !tree.hasErrorStatus(span)
                 && code.isEmpty()
-                && !texts.ofSpan(span, List.of(Conventions.ERROR_TYPE)).isPresent();
+                && !texts.ofSpan(span, List.of(SemanticConventions.ERROR_TYPE)).isPresent();
     }
 
     /**
@@ -437,7 +438,7 @@ final class SpanError {
         String path = texts.path(span);
         return OperationNamer.isOnlyMethod(operation)
                 || NO_ROUTE.matcher(operation.substring(operation.indexOf(' ') + 1)).matches()
-                || (!texts.ofSpan(span, Conventions.ROUTE).isPresent()
+                || (!texts.ofSpan(span, SemanticConventions.ROUTE).isPresent()
                         && !path.isEmpty()
                         && texts.name(span).endsWith(path));
     }
@@ -471,14 +472,15 @@ final class SpanError {
                         .setPeer(cut(peer))
                         .setCode(cut(code))
                         .setLacksRoute(lacksRoute());
-        Optional<RootCause> cause = rootCause();
+        Optional<InnermostException> cause = rootCause();
         cause.ifPresent(
                 root -> error.setExceptionType(cut(root.type())).setMessage(cut(root.message())));
         String hasCause =
-                cause.map(root -> MessageNormalizer.containing(RootCause.FIELD, root.type()))
+                cause.map(root ->
+                                MessageNormalizer.containing(InnermostException.FIELD, root.type()))
                         .orElse("");
         if (withFilter) {
-            error.setMessageField(cause.isPresent() ? RootCause.FIELD : message.field())
+            error.setMessageField(cause.isPresent() ? InnermostException.FIELD : message.field())
                     .setFilter(
                             both(
                                     filter(outgoing ? texts.host(span) : Value.ABSENT),
@@ -490,8 +492,8 @@ final class SpanError {
             String ofType = type.isPresent() ? type.condition() : "";
             String isRecord =
                     tree.isLogged(record.row)
-                            ? LoggedExceptions.CONDITION
-                            : "event." + LoggedExceptions.SEVERITY + " != nil";
+                            ? LogRecordSpans.CONDITION
+                            : "event." + LogRecordSpans.SEVERITY + " != nil";
             error.setLoggedFilter(both(isRecord, both(ofType, hasCause)));
         }
         return error;
@@ -503,11 +505,11 @@ final class SpanError {
     }
 
     /** The cause of a wrapper exception. */
-    private Optional<RootCause> rootCause() {
-        if (exceptionEvent < 0 || !RootCause.mayBeWrapper(type.text(), message.text())) {
+    private Optional<InnermostException> rootCause() {
+        if (exceptionEvent < 0 || !InnermostException.mayBeWrapper(type.text(), message.text())) {
             return Optional.empty();
         }
-        return RootCause.in(texts.ofEvent(exceptionEvent, "exception.stacktrace").text());
+        return InnermostException.in(texts.ofEvent(exceptionEvent, "exception.stacktrace").text());
     }
 
     /**
@@ -533,7 +535,7 @@ final class SpanError {
             conditions.add(
                     host.isNumber()
                             ? host.condition()
-                            : Dependencies.hostCondition(host.field(), host.text()));
+                            : DependencyNamer.hostCondition(host.field(), host.text()));
         }
         return String.join(" && ", conditions);
     }

@@ -3,7 +3,7 @@ package io.tempo.core.cause;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.columns.IntSort;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.columns.TraceTable;
@@ -26,9 +26,9 @@ import java.util.function.IntPredicate;
  * of the root, or a root if the trace has none. Some SDKs export a span several times while it
  * runs; only its last version is kept.
  *
- * <p>Exceptions from log records are stored as rows of the table too ({@link LoggedExceptions}).
- * They are not nodes of the tree; {@link #loggedIn} returns those of a span. An exception whose
- * span is missing is ignored.
+ * <p>Exceptions from log records are stored as rows of the table too ({@link LogRecordSpans}). They
+ * are not nodes of the tree; {@link #loggedIn} returns those of a span. An exception whose span is
+ * missing is ignored.
  */
 final class SpanTree {
 
@@ -74,7 +74,7 @@ final class SpanTree {
         statuses = table.numbers(NumberField.SPAN_STATUS);
         parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
         outcomes = SpanOutcomes.of(table);
-        isLogged = LoggedExceptions.spansOf(table);
+        isLogged = LogRecordSpans.spansOf(table);
         int[] reports = new int[to - from];
         Arrays.setAll(reports, i -> from + i);
         new IntSort(this::compareReports).sort(reports, 0, reports.length);

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * hint {@code with (details=true)}; see {@link DetailsHint}.
  *
  * @param request further facts about the request, such as a better name than that of its root span
- * @param cause the error that made the request fail or be refused, as {@link Cause} finds it
+ * @param cause the error that made the request fail or be refused, as {@link RootCauseFinder} finds
+ *     it
  * @param otherErrors up to 10 other errors (50 for {@link DetailsHint#ERRORS}), each at the span in
  *     which it began; equal errors are listed once
  * @param otherErrorCount the number of all other errors
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
  *     that the diagnosis has sampled, its call tree
  */
 public record TraceDetails(
-        Outcome outcome,
+        TraceOutcome outcome,
         TraceRequest request,
         Optional<TraceCause> cause,
         List<TraceCause> otherErrors,
@@ -34,7 +35,7 @@ public record TraceDetails(
 
     public static final TraceDetails NONE =
             new TraceDetails(
-                    Outcome.NO_ERRORS,
+                    TraceOutcome.NO_ERRORS,
                     TraceRequest.getDefaultInstance(),
                     Optional.empty(),
                     List.of(),
@@ -55,13 +56,13 @@ public record TraceDetails(
 
     /** Finds the outcome and the errors of a trace, given by its position in a table. */
     public static TraceDetails of(TraceTable table, int trace, DetailsHint hint) {
-        return new DetailsReader(table, hint).read(trace);
+        return new TraceDetailsReader(table, hint).read(trace);
     }
 
     /** Reads the outcome, the errors and the calls from a trace in a querier's search response. */
     public static TraceDetails fromProto(TraceSearchMetadata trace) {
         return new TraceDetails(
-                Outcome.of(trace.getOutcome()),
+                TraceOutcome.of(trace.getOutcome()),
                 trace.getRequest(),
                 trace.hasCause() ? Optional.of(trace.getCause()) : Optional.empty(),
                 trace.getOtherErrorsList(),
@@ -105,7 +106,7 @@ public record TraceDetails(
      */
     public TraceDetails or(TraceDetails other) {
         boolean saysLittle =
-                equals(NONE) || (outcome == Outcome.NO_ERRORS && !request.getName().isEmpty());
+                equals(NONE) || (outcome == TraceOutcome.NO_ERRORS && !request.getName().isEmpty());
         return saysLittle || (cause.isEmpty() && other.cause.isPresent()) ? other : this;
     }
 

@@ -1,7 +1,7 @@
 package io.tempo.core.cause;
 
 import io.tempo.core.columns.ByteStrings;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
@@ -15,19 +15,19 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/** Computes TraceQL's {@code trace:outcome}: the {@link Outcome} of each trace of a table. */
+/** Computes TraceQL's {@code trace:outcome}: the {@link TraceOutcome} of each trace of a table. */
 public final class TraceOutcomes {
 
     /** The columns that are read for all traces. Others are read only for those with errors. */
     public static final List<TableColumn> COLUMNS =
             List.of(StringField.SPAN_OUTCOME, TableColumn.Derived.STRUCTURE);
 
-    private static final List<Outcome> BY_ID = List.of(Outcome.values());
+    private static final List<TraceOutcome> BY_ID = List.of(TraceOutcome.values());
     private static final ByteStrings WORDS =
             ByteStrings.of(
                     BY_ID.stream()
                             .map(outcome ->
-                                    outcome == Outcome.NO_ERRORS
+                                    outcome == TraceOutcome.NO_ERRORS
                                             ? SpanOutcome.OK.word()
                                             : outcome.word())
                             .toArray(String[]::new));
@@ -40,14 +40,14 @@ public final class TraceOutcomes {
      * Caches the outcomes of a table's traces with the table, so that {@link #of} need not compute
      * what the caller has already found.
      */
-    public static void offer(TraceTable table, Outcome[] outcomes) {
+    public static void offer(TraceTable table, TraceOutcome[] outcomes) {
         table.derived(
                 Found.class,
                 () ->
                         new Found(
                                 new StringColumn(
                                         Arrays.stream(outcomes)
-                                                .mapToInt(Outcome::ordinal)
+                                                .mapToInt(TraceOutcome::ordinal)
                                                 .toArray(),
                                         WORDS)));
     }
@@ -62,12 +62,13 @@ public final class TraceOutcomes {
         int[] withErrors = withErrors(table);
         if (withErrors.length > 0) {
             TraceTable selected = table.select(withErrors);
-            selected.readAhead(DetailsReader.COLUMNS);
-            SpanTexts texts = new SpanTexts(selected);
+            selected.readAhead(TraceDetailsReader.COLUMNS);
+            SpanTextReader texts = new SpanTextReader(selected);
             texts.readAhead();
             for (int i = 0; i < withErrors.length; i++) {
                 ids[withErrors[i]] =
-                        BY_ID.indexOf(new Cause(new SpanTree(selected, i), texts).outcome());
+                        BY_ID.indexOf(
+                                new RootCauseFinder(new SpanTree(selected, i), texts).outcome());
             }
         }
         return new StringColumn(ids, WORDS);
@@ -75,7 +76,7 @@ public final class TraceOutcomes {
 
     private static int[] withErrors(TraceTable table) {
         IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
-        IntPredicate isLogged = LoggedExceptions.spansOf(table);
+        IntPredicate isLogged = LogRecordSpans.spansOf(table);
         int[] first = table.traceSpanStart();
         IntStream.Builder traces = IntStream.builder();
         for (int trace = 0; trace < table.traceCount(); trace++) {

@@ -44,7 +44,7 @@ public final class HttpPaths {
         boolean hasFixedPart = false;
         for (; common < Math.min(from.size(), to.size()); common++) {
             String segment = to.get(to.size() - 1 - common);
-            if (PARAMETER.matches(segment.charAt(0)) || segment.contains(Ids.MASK)) {
+            if (PARAMETER.matches(segment.charAt(0)) || segment.contains(IdMasker.MASK)) {
                 continue;
             }
             if (!segment.equals(from.get(from.size() - 1 - common))) {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 public final class MessageNormalizer {
 
     private static final String NUMBER = "<n>";
-    private static final String ID = Ids.MASK;
+    private static final String ID = IdMasker.MASK;
     private static final String VALUE = "<value>";
 
     /** The character that stands for bytes that are not valid UTF-8. */
@@ -123,8 +123,8 @@ public final class MessageNormalizer {
      */
     public static String ofName(String name) {
         String text = cut(name, MAX_READ);
-        if (Statements.isIn(text)) {
-            return Statements.masked(text);
+        if (SqlStatementNamer.isIn(text)) {
+            return SqlStatementNamer.masked(text);
         }
         // Names with ids are all different, so each pattern is tried only where it can match.
         if (text.indexOf('?') >= 0 && text.indexOf('/') >= 0) {
@@ -208,7 +208,7 @@ public final class MessageNormalizer {
         int at = 0;
         while (at < text.length() && out.length() <= MAX_LENGTH) {
             int end = at;
-            while (end < text.length() && Ids.isWordPart(text.charAt(end))) {
+            while (end < text.length() && IdMasker.isWordPart(text.charAt(end))) {
                 end++;
             }
             int number = afterNumber(text, at);
@@ -218,7 +218,7 @@ public final class MessageNormalizer {
                 end = number;
                 out.append(isConstant(text, at, end) ? text.substring(at, end) : ID);
             } else {
-                out.append(Ids.masked(text.substring(at, end)));
+                out.append(IdMasker.masked(text.substring(at, end)));
             }
             at = end;
         }
@@ -236,12 +236,12 @@ public final class MessageNormalizer {
             end++;
         }
         // In "7.3fa2", the number is only 7.
-        boolean goesOn = end > from && end < text.length() && Ids.isWordPart(text.charAt(end));
+        boolean goesOn = end > from && end < text.length() && IdMasker.isWordPart(text.charAt(end));
         return goesOn ? Math.max(from, text.lastIndexOf('.', end - 1)) : end;
     }
 
     private static boolean isDigit(String text, int at) {
-        return at < text.length() && Ids.isDigit(text.charAt(at));
+        return at < text.length() && IdMasker.isDigit(text.charAt(at));
     }
 
     /**

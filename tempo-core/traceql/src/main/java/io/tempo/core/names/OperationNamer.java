@@ -1,6 +1,6 @@
 package io.tempo.core.names;
 
-import static io.tempo.core.names.NameList.NONE;
+import static io.tempo.core.names.NameDictionary.NONE;
 
 import com.google.common.collect.ImmutableSortedSet;
 
@@ -11,7 +11,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.Arrays;
@@ -32,17 +32,17 @@ import java.util.stream.Stream;
  * request to request.
  *
  * <ul>
- *   <li>A query in SQL is named by its {@linkplain Statements statement}. If that was cut before
- *       its table, the query's summary or the span's name tells the table.
+ *   <li>A query in SQL is named by its {@linkplain SqlStatementNamer statement}. If that was cut
+ *       before its table, the query's summary or the span's name tells the table.
  *   <li>A server span whose name is only an HTTP method also gets its route, or else the longest
  *       route of the spans that handle the request below it.
  *   <li>A span that Express names only "request handler" gets its route.
  *   <li>A GraphQL operation whose span has only a general name, such as "query", gets its type and
  *       its own name. Likewise, "tools/call" of MCP gets its tool.
  *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. What has few
- *       values by the semantic conventions, such as a model or a {@linkplain Routes route}, is not
- *       masked. The other such values are agents, tools, query summaries, stored procedures, RPC
- *       methods and templates. The span must have the value as an attribute.
+ *       values by the semantic conventions, such as a model or a {@linkplain RouteNamer route}, is
+ *       not masked. The other such values are agents, tools, query summaries, stored procedures,
+ *       RPC methods and templates. The span must have the value as an attribute.
  * </ul>
  *
  * <p>Not thread-safe.
@@ -57,10 +57,10 @@ public final class OperationNamer {
             Stream.<TableColumn>concat(
                             Stream.of(StringField.SPAN_NAME, NumberField.SPAN_KIND),
                             Stream.of(
-                                            Conventions.STATEMENT,
-                                            Conventions.DATABASE_SYSTEM,
-                                            Conventions.PATH_TEMPLATE,
-                                            Conventions.NAME_PARTS)
+                                            SemanticConventions.STATEMENT,
+                                            SemanticConventions.DATABASE_SYSTEM,
+                                            SemanticConventions.PATH_TEMPLATE,
+                                            SemanticConventions.NAME_PARTS)
                                     .flatMap(List::stream)
                                     .map(key ->
                                             new TableColumn.Attribute(
@@ -96,7 +96,7 @@ public final class OperationNamer {
     private static final int MAX_ROUTE_DEPTH = 32;
 
     private final TraceTable table;
-    private final NameList names = new NameList();
+    private final NameDictionary names = new NameDictionary();
     private final long[] kinds;
     private final int[] sentNames;
     private final IntUnaryOperator maskedNames;
@@ -128,7 +128,8 @@ public final class OperationNamer {
      * Tells whether an SQL statement was truncated before the name of its table. The statement is
      * given by its id in {@link #names}.
      */
-    private final IntPredicate lacksTable = once(id -> Statements.lacksTable(names.text(id)));
+    private final IntPredicate lacksTable =
+            once(id -> SqlStatementNamer.lacksTable(names.text(id)));
 
     /**
      * For each server span, the id of the longest route among the spans below it; null until a
@@ -165,24 +166,28 @@ public final class OperationNamer {
                                         : "");
         graphQlTypes =
                 attribute(
-                        List.of(Conventions.GRAPHQL_TYPE),
+                        List.of(SemanticConventions.GRAPHQL_TYPE),
                         type -> MessageNormalizer.ofName(type.toLowerCase(Locale.ROOT)));
-        graphQlNames = attribute(List.of(Conventions.GRAPHQL_NAME), MessageNormalizer::ofName);
+        graphQlNames =
+                attribute(List.of(SemanticConventions.GRAPHQL_NAME), MessageNormalizer::ofName);
         tools = attribute(List.of("gen_ai.tool.name", "mcp.tool.name"), MessageNormalizer::ofName);
-        systems = attribute(Conventions.DATABASE_SYSTEM, Systems::nameOf);
-        statements = attribute(Conventions.STATEMENT, Statements::nameOf);
+        systems = attribute(SemanticConventions.DATABASE_SYSTEM, KnownSystems::nameOf);
+        statements = attribute(SemanticConventions.STATEMENT, SqlStatementNamer::nameOf);
         statementsByWords =
                 attribute(
-                        Conventions.STATEMENT,
-                        text -> Statements.isSql(text) ? Statements.nameOf(text) : "");
+                        SemanticConventions.STATEMENT,
+                        text ->
+                                SqlStatementNamer.isSql(text)
+                                        ? SqlStatementNamer.nameOf(text)
+                                        : "");
         summaries =
                 attribute(
-                        Conventions.QUERY_SUMMARY,
+                        SemanticConventions.QUERY_SUMMARY,
                         text -> MessageNormalizer.cut(text, MessageNormalizer.MAX_LENGTH));
-        routes = attribute(Conventions.ROUTE, Routes::nameOf);
-        templates = attribute(Conventions.PATH_TEMPLATE, text -> text);
+        routes = attribute(SemanticConventions.ROUTE, RouteNamer::nameOf);
+        templates = attribute(SemanticConventions.PATH_TEMPLATE, text -> text);
         nameParts =
-                Conventions.NAME_PARTS.stream()
+                SemanticConventions.NAME_PARTS.stream()
                         .map(key -> attribute(List.of(key), text -> text))
                         .toList();
         withParts = names.combining(sent.strings(), OperationNamer::withParts);
@@ -210,13 +215,13 @@ public final class OperationNamer {
      *     joined by {@link #SEPARATOR}
      */
     private static String withParts(String name, String values) {
-        String[] texts = values.split(SEPARATOR, Conventions.NAME_PARTS.size() + 1);
+        String[] texts = values.split(SEPARATOR, SemanticConventions.NAME_PARTS.size() + 1);
         MessageNormalizer.Part[] parts = new MessageNormalizer.Part[texts.length];
         Arrays.setAll(
                 parts,
                 i ->
                         new MessageNormalizer.Part(
-                                texts[i], i == 0 ? Routes.nameOf(texts[i]) : texts[i]));
+                                texts[i], i == 0 ? RouteNamer.nameOf(texts[i]) : texts[i]));
         // The longest part goes first, since the name of one AI model can begin with that of
         // another.
         Arrays.sort(parts, Comparator.comparingInt(part -> -part.sent().length()));
@@ -292,7 +297,7 @@ public final class OperationNamer {
     }
 
     private int statement(int span) {
-        return switch (Systems.languageOf(names.text(systems.applyAsInt(span)))) {
+        return switch (KnownSystems.languageOf(names.text(systems.applyAsInt(span)))) {
             case SQL -> statements.applyAsInt(span);
             case OTHER -> NONE;
             case UNKNOWN -> statementsByWords.applyAsInt(span);

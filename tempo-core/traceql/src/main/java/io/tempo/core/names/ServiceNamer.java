@@ -34,7 +34,7 @@ public final class ServiceNamer {
                             AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true),
                     new TableColumn.Attribute(AttributeScope.RESOURCE, NAMESPACE, true));
 
-    private final NameList names = new NameList();
+    private final NameDictionary names = new NameDictionary();
     private final int[] resources;
     private final int[] byResource;
 
@@ -55,8 +55,8 @@ public final class ServiceNamer {
     }
 
     /**
-     * The id of a span's service, equal for all spans of one service; {@link NameList#NONE} if the
-     * service has no name.
+     * The id of a span's service, equal for all spans of one service; {@link NameDictionary#NONE}
+     * if the service has no name.
      */
     public int idOf(int span) {
         return byResource[resources[span]];
@@ -77,7 +77,7 @@ public final class ServiceNamer {
         int[] ids = new int[spanCount];
         for (int span = 0; span < spanCount; span++) {
             int named = other.applyAsInt(span);
-            ids[span] = named < 0 ? NameList.NONE : idOf(named);
+            ids[span] = named < 0 ? NameDictionary.NONE : idOf(named);
         }
         return new StringColumn(ids, names.strings());
     }

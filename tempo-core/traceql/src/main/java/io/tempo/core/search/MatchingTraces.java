@@ -3,10 +3,10 @@ package io.tempo.core.search;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.LogRecordConditions;
-import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
@@ -92,7 +92,7 @@ public final class MatchingTraces {
     public static void checkForDeletion(Query query) {
         for (FieldExpression.Field field : QueryPlan.of(query).fieldsRead()) {
             if (field instanceof FieldExpression.Attribute attribute
-                    && attribute.origin() == Origin.TRACE) {
+                    && attribute.origin() == AttributeOrigin.TRACE) {
                 throw new TraceQlException(
                         TraceQlException.Kind.UNSUPPORTED,
                         field.at(),

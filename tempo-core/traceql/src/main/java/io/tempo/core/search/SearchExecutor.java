@@ -81,7 +81,7 @@ public final class SearchExecutor implements TraceSearch {
             more.addAll(TableSearch.shownColumns(plan, details));
         }
         if (areFew || plan.fieldsRead().isEmpty() && !plan.readsAllAttributes()) {
-            more.addAll(Candidates.TRACE_COLUMNS);
+            more.addAll(CandidateCollector.TRACE_COLUMNS);
         }
         return SpanSelection.readAhead(table, plan, request, more);
     }

@@ -2,8 +2,8 @@ package io.tempo.core.search;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.cause.DetailsHint;
-import io.tempo.core.cause.DetailsReader;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceDetailsReader;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -54,7 +54,7 @@ final class TableSearch {
     private final SearchRequest request;
     private final TopTraces result;
 
-    private Candidates candidates;
+    private CandidateCollector candidates;
 
     /** Of the whole table; null until it is needed. */
     private TableEvaluation evaluation;
@@ -100,7 +100,7 @@ final class TableSearch {
         if (result.thresholdNanos() == 0 || table.isRemote()) {
             return false;
         }
-        candidates = new Candidates(table, result);
+        candidates = new CandidateCollector(table, result);
         return candidates.addAllThatMayEnter(request, table.pageCount() / FILTER_SHARE);
     }
 
@@ -109,7 +109,7 @@ final class TableSearch {
         if (spans.isEmpty()) {
             return false;
         }
-        candidates = new Candidates(table, result);
+        candidates = new CandidateCollector(table, result);
         int[] start = table.traceSpanStart();
         int trace = 0;
         for (int s = spans.next(0); s < spans.size(); s = spans.next(start[trace])) {
@@ -135,7 +135,9 @@ final class TableSearch {
         return evaluation().isExact() || !evaluation().spanSets(trace).isEmpty();
     }
 
-    /** The columns that results show, beside those of the filters and of {@link Candidates}. */
+    /**
+     * The columns that results show, beside those of the filters and of {@link CandidateCollector}.
+     */
     static List<TableColumn> shownColumns(QueryPlan plan, Optional<DetailsHint> hint) {
         List<TableColumn> columns =
                 new ArrayList<>(
@@ -145,11 +147,11 @@ final class TableSearch {
                                 NumberField.SPAN_START,
                                 NumberField.SPAN_DURATION));
         columns.addAll(plan.selectedColumns());
-        hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
+        hint.ifPresent(_ -> columns.addAll(TraceDetailsReader.COLUMNS));
         return columns;
     }
 
-    private Candidates.Match match(int trace) {
+    private CandidateCollector.Match match(int trace) {
         if (batch == null || batch.indexOf(trace) < 0) {
             batch = nextBatch(trace);
         }
@@ -186,7 +188,7 @@ final class TableSearch {
         private final int[] traces;
 
         private final TableEvaluation evaluated;
-        private final Optional<DetailsReader> reader;
+        private final Optional<TraceDetailsReader> reader;
         private boolean hasReadAhead;
 
         Batch(TraceTable source, int[] traces, TableEvaluation evaluated) {
@@ -195,14 +197,14 @@ final class TableSearch {
             this.evaluated = evaluated;
             this.reader =
                     hint.map(wanted ->
-                            new DetailsReader(source.stored(), wanted, hints.marksJobs()));
+                            new TraceDetailsReader(source.stored(), wanted, hints.marksJobs()));
         }
 
         int indexOf(int trace) {
             return traces == null ? trace : Arrays.binarySearch(traces, trace);
         }
 
-        Candidates.Match match(int index) {
+        CandidateCollector.Match match(int index) {
             List<SpanSet> found = evaluated.spanSets(index);
             if (found.isEmpty()) {
                 return null;
@@ -210,7 +212,7 @@ final class TableSearch {
             readAhead();
             List<SpanSetMatch> sets = spanSets(source, request, evaluated, found);
             TraceDetails details = reader.map(r -> r.read(index)).orElse(TraceDetails.NONE);
-            return new Candidates.Match(sets, source.serviceStats(index), details);
+            return new CandidateCollector.Match(sets, source.serviceStats(index), details);
         }
 
         /** At the first match, fetches in one round what results show. */

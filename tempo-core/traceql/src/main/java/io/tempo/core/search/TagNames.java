@@ -4,7 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -115,7 +115,7 @@ public final class TagNames {
                 table.visitAttributeKeys(
                         scope,
                         key -> {
-                            Checkpoint.pass(64);
+                            CancellationPoint.pass(64);
                             add(scope, key);
                             return !isFull();
                         });
@@ -160,7 +160,7 @@ public final class TagNames {
             if (isFull()) {
                 return;
             }
-            Checkpoint.pass(table.spanCount());
+            CancellationPoint.pass(table.spanCount());
             if (owners == null || occurs(table.attributeEntries(scope, key), owners)) {
                 add(scope, key);
             }

@@ -178,7 +178,7 @@ public final class TagSearch implements TraceSearch {
         List<Bits> together = new ArrayList<>();
         possible = possible && matching(onOneResource, table, request, together);
         if (possible) {
-            Candidates candidates = new Candidates(table, result);
+            CandidateCollector candidates = new CandidateCollector(table, result);
             for (int t = 0; t < table.traceCount(); t++) {
                 if (hasDuration(table, t)
                         && hasEach(table, t, some)
@@ -186,7 +186,7 @@ public final class TagSearch implements TraceSearch {
                     candidates.add(t);
                 }
             }
-            candidates.offer(t -> new Candidates.Match(List.of(), null));
+            candidates.offer(t -> new CandidateCollector.Match(List.of(), null));
         }
         stats.add(table.traceCount(), possible ? table.spanCount() : 0, table.bytesRead());
     }

@@ -1,7 +1,7 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.ByteStrings;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -64,7 +64,8 @@ public final class TagValues {
      */
     public TagValues(Field field, QueryPlan filter, int limit, long maxBytes) {
         this.field = field;
-        this.filter = filter == null ? null : filter.seeingRecords(LogRecordConditions.ofValues(field));
+        this.filter =
+                filter == null ? null : filter.seeingRecords(LogRecordConditions.ofValues(field));
         this.limit = limit;
         this.maxBytes = maxBytes;
         keywords(field).forEach(word -> add(new TypedValue(TypedValue.KEYWORD, word)));
@@ -157,7 +158,7 @@ public final class TagValues {
     private boolean isNameOfRecords(TypedValue value) {
         return field instanceof IntrinsicField named
                 && named.intrinsic() == Intrinsic.NAME
-                && value.value().equals(LoggedExceptions.SPAN_NAME);
+                && value.value().equals(LogRecordSpans.SPAN_NAME);
     }
 
     /** Whose values these are. */

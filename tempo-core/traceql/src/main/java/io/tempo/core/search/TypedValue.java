@@ -2,7 +2,7 @@ package io.tempo.core.search;
 
 import io.tempo.core.model.ValueType;
 import io.tempo.core.tempopb.TagValue;
-import io.tempo.core.traceql.GoFormat;
+import io.tempo.core.traceql.GoFloatFormat;
 
 /**
  * A value of a tag.
@@ -25,7 +25,7 @@ public record TypedValue(String type, String value) {
         return switch (type) {
             case ValueType.INT -> new TypedValue(INT, Long.toString(value));
             case ValueType.DOUBLE ->
-                    new TypedValue(FLOAT, GoFormat.valueText(Double.longBitsToDouble(value)));
+                    new TypedValue(FLOAT, GoFloatFormat.valueText(Double.longBitsToDouble(value)));
             case ValueType.BOOL -> new TypedValue(BOOL, value != 0 ? "true" : "false");
             default -> throw new IllegalArgumentException("no number or boolean: type " + type);
         };

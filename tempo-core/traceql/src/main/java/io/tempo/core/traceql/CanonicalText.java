@@ -232,7 +232,7 @@ final class CanonicalText {
                 out.append(f.function().word()).append('(');
                 f.argument().ifPresent(this::field);
                 for (double quantile : f.quantiles()) {
-                    out.append(", ").append(GoFormat.floatText(quantile));
+                    out.append(", ").append(GoFloatFormat.floatText(quantile));
                 }
                 out.append(')');
                 if (!f.by().isEmpty()) {
@@ -350,7 +350,7 @@ final class CanonicalText {
 
     private void attribute(Attribute attribute) {
         out.append(attribute.origin().prefix());
-        if (attribute.origin() == Origin.OWN || attribute.scope() != Scope.UNSCOPED) {
+        if (attribute.origin() == AttributeOrigin.OWN || attribute.scope() != Scope.UNSCOPED) {
             out.append(attribute.scope().word()).append('.');
         }
         String name = attribute.name();
@@ -368,11 +368,11 @@ final class CanonicalText {
         }
         if (attribute.scope() == Scope.UNSCOPED) {
             // ".5" is a number, "parent.span.x" is x on the parent span, and "trace.id" is refused.
-            if (attribute.origin() == Origin.OWN
+            if (attribute.origin() == AttributeOrigin.OWN
                     ? Characters.isDigit(name.charAt(0))
                     : name.startsWith("span.")
                             || name.startsWith("resource.")
-                            || (attribute.origin() == Origin.TRACE && Intrinsics.isOfTrace(name))) {
+                            || (attribute.origin() == AttributeOrigin.TRACE && Intrinsics.isOfTrace(name))) {
                 return true;
             }
         }
@@ -411,7 +411,7 @@ final class CanonicalText {
                 } else if (Double.isInfinite(v)) {
                     out.append(v > 0 ? "(1.0 / 0)" : "((-1.0) / 0)");
                 } else {
-                    out.append(GoFormat.floatText(v));
+                    out.append(GoFloatFormat.floatText(v));
                 }
             }
             case Static.BooleanValue(boolean v) -> out.append(v);

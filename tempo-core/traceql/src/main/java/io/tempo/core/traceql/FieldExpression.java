@@ -54,8 +54,8 @@ public sealed interface FieldExpression
     sealed interface Field extends FieldExpression permits Attribute, IntrinsicField {
 
         /** The span from which the value is read. */
-        default Origin origin() {
-            return Origin.OWN;
+        default AttributeOrigin origin() {
+            return AttributeOrigin.OWN;
         }
     }
 
@@ -63,15 +63,15 @@ public sealed interface FieldExpression
      * An attribute: {@code span.http.method}.
      *
      * @param scope where it is looked up
-     * @param origin the span on which it is looked up; unless that is {@link Origin#OWN}, the scope
+     * @param origin the span on which it is looked up; unless that is {@link AttributeOrigin#OWN}, the scope
      *     is {@link Scope#UNSCOPED}, {@link Scope#SPAN} or {@link Scope#RESOURCE}
      * @param name its key, without quotes and escapes
      */
-    record Attribute(Scope scope, Origin origin, String name, Position at) implements Field {
+    record Attribute(Scope scope, AttributeOrigin origin, String name, Position at) implements Field {
 
         /** An attribute of the span itself. */
         public Attribute(Scope scope, String name, Position at) {
-            this(scope, Origin.OWN, name, at);
+            this(scope, AttributeOrigin.OWN, name, at);
         }
 
         /** The same attribute, looked up on the span itself. */

@@ -165,7 +165,7 @@ final class Lexer {
             number();
         } else if (c == '.') {
             pos++;
-            attribute(start, Scope.UNSCOPED, Origin.OWN);
+            attribute(start, Scope.UNSCOPED, AttributeOrigin.OWN);
         } else if (c == '"' || c == '`') {
             StringLiteral literal = StringLiteral.read(text, pos);
             pos = literal.end();
@@ -194,14 +194,14 @@ final class Lexer {
                     break;
                 }
             }
-            attribute(start, scope, word.equals("parent") ? Origin.PARENT : Origin.TRACE);
+            attribute(start, scope, word.equals("parent") ? AttributeOrigin.PARENT : AttributeOrigin.TRACE);
             return;
         }
         if (next == '.') {
             for (Scope scope : Scope.values()) {
                 if (scope.word().equals(word)) {
                     pos++;
-                    attribute(start, scope, Origin.OWN);
+                    attribute(start, scope, AttributeOrigin.OWN);
                     return;
                 }
             }
@@ -215,7 +215,7 @@ final class Lexer {
     }
 
     /** Reads the name; {@code pos} is just behind the scope's dot. */
-    private void attribute(int start, Scope scope, Origin origin) {
+    private void attribute(int start, Scope scope, AttributeOrigin origin) {
         int nameStart = pos;
         StringBuilder name = new StringBuilder();
         while (pos < text.length()) {
@@ -233,7 +233,7 @@ final class Lexer {
             throw new BadToken(
                     pos, "expected an attribute name after '" + text.substring(start, pos) + "'");
         }
-        if (origin == Origin.TRACE && scope == Scope.UNSCOPED && Intrinsics.isOfTrace(text.substring(nameStart, pos))) {
+        if (origin == AttributeOrigin.TRACE && scope == Scope.UNSCOPED && Intrinsics.isOfTrace(text.substring(nameStart, pos))) {
             throw new BadToken(
                     nameStart - 1,
                     "an intrinsic has a colon: write trace:%s, or trace.\"%s\" for an attribute of that name".formatted(name, name));

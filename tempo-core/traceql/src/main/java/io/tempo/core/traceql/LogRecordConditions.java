@@ -1,6 +1,6 @@
 package io.tempo.core.traceql;
 
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The conditions by which a query asks for {@linkplain LoggedExceptions log records}: those on an
+ * The conditions by which a query asks for {@linkplain LogRecordSpans log records}: those on an
  * exception event, on a record's name or id, and {@code words()}. A record passes a filter only if
  * it also meets such a condition of that filter, or of another stage of its pipeline. So {@code {
  * status = ok } || { event.exception.type = "X" }} finds no records but those of that type.
@@ -28,7 +28,7 @@ public final class LogRecordConditions {
             new BinaryOperation(
                     Operator.EQUAL,
                     new IntrinsicField(Intrinsic.NAME, Position.NONE),
-                    new Literal(new Static.StringValue(LoggedExceptions.SPAN_NAME), Position.NONE),
+                    new Literal(new Static.StringValue(LogRecordSpans.SPAN_NAME), Position.NONE),
                     Position.NONE);
 
     private final IdentityHashMap<SpansetFilter, List<FieldExpression>> byFilter =
@@ -149,7 +149,7 @@ public final class LogRecordConditions {
         return field instanceof FieldExpression.Attribute attribute
                 && attribute.scope() == Scope.EVENT
                 && (attribute.name().startsWith("exception.")
-                        || attribute.name().equals(LoggedExceptions.SEVERITY));
+                        || attribute.name().equals(LogRecordSpans.SEVERITY));
     }
 
     /**
@@ -184,7 +184,7 @@ public final class LogRecordConditions {
     private static boolean excludesRecords(Field field, Static value) {
         return switch (field) {
             case FieldExpression.Attribute attribute ->
-                    attribute.scope() == Scope.SPAN && attribute.origin() == Origin.OWN;
+                    attribute.scope() == Scope.SPAN && attribute.origin() == AttributeOrigin.OWN;
             case IntrinsicField(Intrinsic intrinsic, _) ->
                     intrinsic == Intrinsic.NAME
                             || value.equals(new Static.StatusValue(Status.ERROR))

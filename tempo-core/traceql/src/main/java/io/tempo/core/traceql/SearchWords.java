@@ -1,6 +1,6 @@
 package io.tempo.core.traceql;
 
-import io.tempo.core.columns.ValueProbe;
+import io.tempo.core.columns.ValuePrefilter;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.regex.RequiredText;
 
@@ -223,12 +223,12 @@ public final class SearchWords {
      * What a value with the first word has; empty if that depends on more than ASCII bytes or a
      * number.
      */
-    public Optional<ValueProbe> probe() {
+    public Optional<ValuePrefilter> probe() {
         if (!isAscii || (failure & 1) != 0) {
             return Optional.empty();
         }
         return Optional.of(
-                new ValueProbe(
+                new ValuePrefilter(
                         RequiredText.ignoringCase(new String(words[0], StandardCharsets.UTF_8)),
                         numbers.stream()
                                 .filter(number -> number.bit == 1)

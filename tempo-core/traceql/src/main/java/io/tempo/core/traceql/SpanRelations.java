@@ -169,7 +169,7 @@ public final class SpanRelations {
             case FieldExpression.NotExists absent -> relates(absent.operand());
             case IntrinsicField(Intrinsic intrinsic, _) ->
                     intrinsic != Intrinsic.TRACE_ID && TraceFilterQuery.needsTrace(intrinsic);
-            case Attribute attribute -> attribute.origin() != Origin.OWN;
+            case Attribute attribute -> attribute.origin() != AttributeOrigin.OWN;
             case FieldExpression.Words words -> words.words().count() > 1;
             case Literal _ -> false;
         };
@@ -229,7 +229,7 @@ public final class SpanRelations {
             if (isPlain(condition)) {
                 ofOneSpan.add(condition);
             } else if (condition instanceof FieldExpression.Exists(Attribute field, Position at)
-                    && field.origin() == Origin.TRACE) {
+                    && field.origin() == AttributeOrigin.TRACE) {
                 required.add(new FieldExpression.Exists(field.own(), at));
             } else if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
                 operands(any, Operator.OR).stream()
@@ -252,7 +252,7 @@ public final class SpanRelations {
                 if (ErrorConditions.isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)) {
                     required.add(ErrorConditions.ofSomeSpan((BinaryOperation) condition));
                 } else if (field instanceof Attribute attribute
-                        && attribute.origin() == Origin.TRACE) {
+                        && attribute.origin() == AttributeOrigin.TRACE) {
                     // The span that gives the trace its value passes the same test, in whichever
                     // fragment it is.
                     required.add(

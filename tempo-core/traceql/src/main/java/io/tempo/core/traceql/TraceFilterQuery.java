@@ -71,7 +71,7 @@ public final class TraceFilterQuery {
                                     + " with &&");
                 }
             }
-            case FieldExpression.Attribute attribute when attribute.origin() == Origin.TRACE ->
+            case FieldExpression.Attribute attribute when attribute.origin() == AttributeOrigin.TRACE ->
                     throw invalid("the scope trace. is not supported by this filter: write " + attribute.own().text());
             case Literal _, FieldExpression.Attribute _ -> {}
         }

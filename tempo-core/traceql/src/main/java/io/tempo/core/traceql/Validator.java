@@ -180,9 +180,9 @@ final class Validator {
 
     static boolean isNeverNil(FieldExpression expression) {
         return expression instanceof IntrinsicField
-                || (expression instanceof Attribute(Scope scope, Origin origin, String key, _)
+                || (expression instanceof Attribute(Scope scope, AttributeOrigin origin, String key, _)
                         && scope == Scope.RESOURCE
-                        && origin == Origin.OWN
+                        && origin == AttributeOrigin.OWN
                         && key.equals("service.name"));
     }
 
@@ -310,7 +310,7 @@ final class Validator {
             if (!(quantile >= 0 && quantile <= 1)) {
                 throw invalid(
                         function.at(),
-                        "a quantile must be between 0 and 1: " + GoFormat.floatText(quantile));
+                        "a quantile must be between 0 and 1: " + GoFloatFormat.floatText(quantile));
             }
         }
         int max = function.function().maxGroupBy();

@@ -135,7 +135,7 @@ class MessageNormalizerTest {
         for (String part :
                 new String[] {"a", "1.", "select a ", "x-", "(?, ?), ", "select 1 from (", "'"}) {
             assertThat(MessageNormalizer.ofName(part.repeat(50_000))).hasSizeLessThanOrEqualTo(200);
-            assertThat(Statements.nameOf("select " + part.repeat(50_000)))
+            assertThat(SqlStatementNamer.nameOf("select " + part.repeat(50_000)))
                     .hasSizeLessThanOrEqualTo(200);
         }
     }

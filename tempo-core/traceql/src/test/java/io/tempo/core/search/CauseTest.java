@@ -15,8 +15,8 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.cause.DetailsHint;
-import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
@@ -182,11 +182,11 @@ class CauseTest {
         assertThat(detailsOf(span(1, 0, 0, 30), call).cause().orElseThrow().getUncertain())
                 .isTrue();
         Span.Builder server = span(1, 0, 0, 30).setKind(SpanKind.SPAN_KIND_SERVER);
-        assertThat(detailsOf(server, call).outcome()).isEqualTo(Outcome.UNDECIDED);
+        assertThat(detailsOf(server, call).outcome()).isEqualTo(TraceOutcome.UNDECIDED);
         server.addAttributes(text("http.status_code", "200"));
-        assertThat(detailsOf(server, call).outcome()).isEqualTo(Outcome.HANDLED);
+        assertThat(detailsOf(server, call).outcome()).isEqualTo(TraceOutcome.HANDLED);
         assertThat(detailsOf(server, get(2, 40, 50, "http://a/", 500)).outcome())
-                .isEqualTo(Outcome.UNDECIDED);
+                .isEqualTo(TraceOutcome.UNDECIDED);
     }
 
     @Test
@@ -263,7 +263,8 @@ class CauseTest {
         "gen_ai.response.finish_reasons=error, FAILED",
         "gen_ai.response.finish_reasons=stop, NO_ERRORS"
     })
-    void aResponseCountsWithoutTheStatusError(String attributes, Outcome outcome) throws Exception {
+    void aResponseCountsWithoutTheStatusError(String attributes, TraceOutcome outcome)
+            throws Exception {
         Span.Builder root = span(1, 0, 0, 9);
         Splitter.on(' ')
                 .withKeyValueSeparator('=')
@@ -280,7 +281,7 @@ class CauseTest {
                 .addAttributes(text("job.reason", "no address"));
         assertThat(messageOf(job)).isEqualTo("no address");
         assertThat(detailsOf(job.addAttributes(text("http.status_code", "200"))).outcome())
-                .isEqualTo(Outcome.NO_ERRORS);
+                .isEqualTo(TraceOutcome.NO_ERRORS);
     }
 
     @Test
@@ -289,21 +290,21 @@ class CauseTest {
         Span.Builder operation = span(2, 1, 1, 90);
         Span.Builder field =
                 failed(3, 2, 2, 80, "fetch failed").setKind(SpanKind.SPAN_KIND_INTERNAL);
-        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(Outcome.UNDECIDED);
+        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(TraceOutcome.UNDECIDED);
         assertThat(detailsOf(root, operation, field.clone().setName("chat.stream")).outcome())
-                .isEqualTo(Outcome.FAILED);
+                .isEqualTo(TraceOutcome.FAILED);
         operation.addAttributes(text("graphql.operation.type", "query"));
-        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(TraceOutcome.FAILED);
     }
 
     @Test
     void workThatNobodyWaitedForIsNotHandled() throws Exception {
         Span.Builder root = span(1, 0, 0, 100).addAttributes(text("http.status_code", "202"));
         assertThat(detailsOf(root, get(2, 90, 9_000_000, "http://a/", 503)).outcome())
-                .isEqualTo(Outcome.UNDECIDED);
+                .isEqualTo(TraceOutcome.UNDECIDED);
         Span.Builder job = span(2, 1, 10, 90).setKind(SpanKind.SPAN_KIND_CONSUMER);
         assertThat(detailsOf(root, job, failed(3, 2, 20, 30, "down"), span(4, 2, 40, 50)).outcome())
-                .isEqualTo(Outcome.UNDECIDED);
+                .isEqualTo(TraceOutcome.UNDECIDED);
     }
 
     @Test
@@ -406,9 +407,9 @@ class CauseTest {
         Span.Builder batch = span(1, 0, 0, 400).setKind(SpanKind.SPAN_KIND_CONSUMER);
         Span.Builder first = consuming(failed(2, 1, 10, 50, "no postcode"), key, "7");
         assertThat(detailsOf(batch, first, consuming(span(3, 1, 60, 90), key, "8")).outcome())
-                .isEqualTo(Outcome.FAILED);
+                .isEqualTo(TraceOutcome.FAILED);
         assertThat(detailsOf(batch, first, consuming(span(3, 1, 60, 90), key, "7")).outcome())
-                .isEqualTo(key.equals("other") ? Outcome.FAILED : Outcome.HANDLED);
+                .isEqualTo(key.equals("other") ? TraceOutcome.FAILED : TraceOutcome.HANDLED);
     }
 
     @Test
@@ -421,10 +422,10 @@ class CauseTest {
             consuming(attempt, key, "7");
             Span.Builder again = consuming(span(5, 4, 60, 90), key, "7");
             assertThat(detailsOf(root, attempt, call, resend, again).outcome())
-                    .isEqualTo(Outcome.HANDLED);
+                    .isEqualTo(TraceOutcome.HANDLED);
             Span.Builder other = consuming(span(5, 4, 60, 90), key, "8");
             assertThat(detailsOf(root, attempt, call, resend, other).outcome())
-                    .isNotEqualTo(Outcome.HANDLED);
+                    .isNotEqualTo(TraceOutcome.HANDLED);
         }
     }
 
@@ -499,11 +500,11 @@ class CauseTest {
         Status.Builder ok = Status.newBuilder().setCode(Status.StatusCode.STATUS_CODE_OK);
         Span.Builder root = span(1, 0, 0, 9).setStatus(ok);
         assertThat(detailsOf(root.clone().addAttributes(text("http.status_code", "404"))).outcome())
-                .isEqualTo(Outcome.NO_ERRORS);
+                .isEqualTo(TraceOutcome.NO_ERRORS);
         assertThat(detailsOf(root.clone().addAttributes(text("http.status_code", "503"))).outcome())
-                .isEqualTo(Outcome.FAILED);
+                .isEqualTo(TraceOutcome.FAILED);
         root.addAttributes(text("status", "429")).addAttributes(text("outcome", "CLIENT_ERROR"));
-        assertThat(detailsOf(root).outcome()).isEqualTo(Outcome.REFUSED);
+        assertThat(detailsOf(root).outcome()).isEqualTo(TraceOutcome.REFUSED);
     }
 
     @Test
@@ -513,7 +514,7 @@ class CauseTest {
                         failed(1, 0, 0, 9, "")
                                 .addAttributes(text("rpc.system.name", "jsonrpc"))
                                 .addAttributes(text("rpc.response.status_code", "1")));
-        assertThat(details.outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(details.outcome()).isEqualTo(TraceOutcome.FAILED);
         assertThat(details.cause().orElseThrow().getMessage()).isEqualTo("jsonrpc 1");
     }
 
@@ -521,22 +522,22 @@ class CauseTest {
     void anEventWithoutAStatusLeavesTheRequestUndecided() throws Exception {
         Span.Builder root = span(1, 0, 0, 9);
         root.addEventsBuilder().setName("cache lookup failed");
-        assertThat(detailsOf(root).outcome()).isEqualTo(Outcome.UNDECIDED);
+        assertThat(detailsOf(root).outcome()).isEqualTo(TraceOutcome.UNDECIDED);
         Span.Builder consumer =
                 span(1, 0, 0, 9)
                         .setKind(SpanKind.SPAN_KIND_CONSUMER)
                         .addEvents(exception("IOError", "no cache"));
-        assertThat(detailsOf(consumer).outcome()).isEqualTo(Outcome.UNDECIDED);
+        assertThat(detailsOf(consumer).outcome()).isEqualTo(TraceOutcome.UNDECIDED);
     }
 
     @Test
     void aLoneCallOrConnectionIsBackground() throws Exception {
         Span.Builder call = failed(1, 0, 0, 9, "refused").setKind(SpanKind.SPAN_KIND_CLIENT);
         Span.Builder connection = failed(2, 1, 1, 8, "refused").setName("tcp.connect");
-        assertThat(detailsOf(call, connection).outcome()).isEqualTo(Outcome.BACKGROUND);
+        assertThat(detailsOf(call, connection).outcome()).isEqualTo(TraceOutcome.BACKGROUND);
         assertThat(detailsOf(call.clone().clearStatus()).request().getBackground()).isTrue();
         assertThat(detailsOf(call, span(2, 1, 1, 8).setKind(SpanKind.SPAN_KIND_SERVER)).outcome())
-                .isEqualTo(Outcome.FAILED);
+                .isEqualTo(TraceOutcome.FAILED);
     }
 
     @Test
@@ -547,7 +548,8 @@ class CauseTest {
             ResourceSpans.Builder earlier = export(service, connection);
             earlier.getResourceBuilder().addAttributes(text("host.name", "web-1"));
             assertThat(detailsOf(DetailsHint.CAUSE, earlier, export("shop", call)).outcome())
-                    .isEqualTo(service.equals("shop") ? Outcome.BACKGROUND : Outcome.FAILED);
+                    .isEqualTo(
+                            service.equals("shop") ? TraceOutcome.BACKGROUND : TraceOutcome.FAILED);
         }
     }
 

@@ -7,7 +7,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.DedicatedColumnChoice;
+import io.tempo.core.block.DedicatedColumnChooser;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.testing.MemoryBlock;
@@ -70,7 +70,7 @@ class FilterProperties {
         MemoryBlock block = new MemoryBlock().inBucket();
         BlockSpec spec =
                 BlockSpec.of(new UUID(1, 2), "t", version)
-                        .withDedicatedColumns(new DedicatedColumnChoice().of(version, data.columns));
+                        .withDedicatedColumns(new DedicatedColumnChooser().of(version, data.columns));
         BlockMeta meta = BlockWriter.write(data.columns, spec, block);
         BlockReader stored = BlockReader.open(meta, block);
         // As the block has them: it keeps no empty values, for one.

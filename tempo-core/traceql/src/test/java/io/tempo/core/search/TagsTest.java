@@ -14,7 +14,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.WorkedFixture;
-import io.tempo.core.traceql.GoFormat;
+import io.tempo.core.traceql.GoFloatFormat;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -188,6 +188,6 @@ class TagsTest {
         "100000000000000000000, 100000000000000000000.0"
     })
     void writesFloatsAsGoDoes(double value, String text) {
-        assertThat(GoFormat.valueText(value)).isEqualTo(text);
+        assertThat(GoFloatFormat.valueText(value)).isEqualTo(text);
     }
 }

@@ -179,7 +179,7 @@ class TraceQlParserTest {
         assertThat(TraceQl.parseAttribute(".a//b*c"))
                 .isEqualTo(attribute(Scope.UNSCOPED, "a//b*c"));
         assertThat(TraceQl.parseAttribute("parent.resource.x"))
-                .isEqualTo(new Attribute(Scope.RESOURCE, Origin.PARENT, "x", Position.NONE));
+                .isEqualTo(new Attribute(Scope.RESOURCE, AttributeOrigin.PARENT, "x", Position.NONE));
         assertThat(TraceQl.parseAttribute("span:kind").text()).isEqualTo("kind");
         assertThatThrownBy(() -> TraceQl.parseAttribute("service.name"))
                 .hasMessageStartingWith(

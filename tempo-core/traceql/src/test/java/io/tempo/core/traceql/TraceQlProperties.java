@@ -131,8 +131,8 @@ class TraceQlProperties {
 
     @Property(tries = 1000)
     void everyAttributeNameIsReadBack(
-            @ForAll Scope scope, @ForAll Origin origin, @ForAll String name) {
-        Origin nested = scope.compareTo(Scope.RESOURCE) <= 0 ? origin : Origin.OWN;
+            @ForAll Scope scope, @ForAll AttributeOrigin origin, @ForAll String name) {
+        AttributeOrigin nested = scope.compareTo(Scope.RESOURCE) <= 0 ? origin : AttributeOrigin.OWN;
         var attribute = new FieldExpression.Attribute(scope, nested, name, Position.NONE);
         assertThat(TraceQl.parseAttribute(attribute.text())).isEqualTo(attribute);
     }

@@ -3,7 +3,7 @@ package io.tempo.querier.api;
 import com.google.protobuf.Message;
 
 import io.grpc.stub.ServerCallStreamObserver;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
  *
  * @param <M> the messages
  */
-final class AnswerStream<M extends Message> implements PartialAnswers<M> {
+final class AnswerStream<M extends Message> implements PartialResultListener<M> {
 
     /** Between messages. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

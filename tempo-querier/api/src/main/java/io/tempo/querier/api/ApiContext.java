@@ -15,7 +15,7 @@ import io.tempo.querier.api.request.QueryLimits;
 import io.tempo.querier.api.request.SearchParameters;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
 
@@ -54,14 +54,15 @@ record ApiContext(
     }
 
     /** A query that begins now, with the time limit of its kind. */
-    QueryContext query(Caller caller, Operation operation, String text, Explanation explanation) {
+    QueryContext query(
+            Caller caller, Operation operation, String text, ExplainListener explanation) {
         Duration own = operation == Operation.SEARCH ? config.search().timeout() : Duration.ZERO;
         return new QueryContext(
                 caller, operation, text, own.isZero() ? config.apiTimeout() : own, explanation);
     }
 
     QueryContext query(Caller caller, Operation operation, String text) {
-        return query(caller, operation, text, Explanation.NONE);
+        return query(caller, operation, text, ExplainListener.NONE);
     }
 
     /** Reads and checks the parameters of a search, within the caller's limits. */

@@ -9,7 +9,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.regex.Regexes;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.response.Failure;
 import io.tempo.querier.api.response.ProblemDetails;
@@ -60,7 +60,8 @@ final class ApiHandler {
             try {
                 threads.execute(() -> answer.complete(answer(endpoint, ctx, request)));
             } catch (RejectedExecutionException stopping) {
-                return PlainText.of(HttpStatus.SERVICE_UNAVAILABLE, "the server is stopping");
+                return PlainTextResponses.of(
+                        HttpStatus.SERVICE_UNAVAILABLE, "the server is stopping");
             }
             return HttpResponse.of(answer);
         };
@@ -78,8 +79,8 @@ final class ApiHandler {
             ctx.setRequestTimeout(
                     TimeoutMode.EXTEND, Duration.ofSeconds(Long.parseLong(wait.group(1))));
             var _ =
-                    answer.thenRun(
-                            () -> ctx.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, limitMillis));
+                    answer.thenRun(() ->
+                            ctx.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, limitMillis));
         }
     }
 
@@ -102,7 +103,7 @@ final class ApiHandler {
             Failure failure = Failure.logged(request.path(), e);
             return ProblemDetails.areWanted(request.headers())
                     ? ProblemDetails.response(failure, e)
-                    : PlainText.of(failure.status(), failure.message());
+                    : PlainTextResponses.of(failure.status(), failure.message());
         }
     }
 }

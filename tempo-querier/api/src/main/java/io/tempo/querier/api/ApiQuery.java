@@ -2,7 +2,7 @@ package io.tempo.querier.api;
 
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.context.Caller;
 
 /**
@@ -12,6 +12,6 @@ import io.tempo.querier.frontend.context.Caller;
  */
 @FunctionalInterface
 interface ApiQuery<M> {
-    M ask(Parameters parameters, Caller caller, PartialAnswers<M> partial)
+    M ask(Parameters parameters, Caller caller, PartialResultListener<M> partial)
             throws ApiException, InterruptedException;
 }

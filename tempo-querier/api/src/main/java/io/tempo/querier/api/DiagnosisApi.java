@@ -11,27 +11,27 @@ import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.SearchParameters;
 import io.tempo.querier.api.response.JsonTrees;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.changes.AttributePlan;
+import io.tempo.querier.diagnosis.changes.AppRunFinder;
+import io.tempo.querier.diagnosis.changes.AppRuns;
+import io.tempo.querier.diagnosis.changes.AttributeComparisonPlan;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.changes.RunSearch;
-import io.tempo.querier.diagnosis.changes.Runs;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentId;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
+import io.tempo.querier.diagnosis.requests.FactReadinessReport;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.requests.SamplingReport;
-import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
 
@@ -85,9 +85,9 @@ final class DiagnosisApi {
         return json;
     }
 
-    SettledReport settled(Parameters parameters, Caller caller)
+    FactReadinessReport settled(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        return answer(parameters, caller, DiagnosisFilter.of("", 0, 0), SettledReport::of);
+        return answer(parameters, caller, DiagnosisFilter.of("", 0, 0), FactReadinessReport::of);
     }
 
     SamplingReport sampling(Parameters parameters, Caller caller)
@@ -100,13 +100,14 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         DiagnosisFilter filter = filterOf(parameters, caller);
         long step = stepSeconds(parameters, filter);
-        return answer(parameters, caller, filter, session -> Requests.count(session, filter, step));
+        return answer(
+                parameters, caller, filter, session -> RequestCounter.count(session, filter, step));
     }
 
     IncidentReport incidents(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         DiagnosisFilter filter = filterOf(parameters, caller);
-        Set<Incidents.Detail> details = details(parameters);
+        Set<IncidentFinder.Detail> details = details(parameters);
         boolean isQuick = parameters.bool("quick", false);
         // Incidents have steps of their own, but a client should still learn of an invalid one.
         stepSeconds(parameters, filter);
@@ -116,8 +117,8 @@ final class DiagnosisApi {
                 filter,
                 session ->
                         isQuick
-                                ? Incidents.findQuickly(session, filter, details)
-                                : Incidents.find(session, filter, details));
+                                ? IncidentFinder.findQuickly(session, filter, details)
+                                : IncidentFinder.find(session, filter, details));
     }
 
     /** A report with the one incident that has an id. */
@@ -134,16 +135,16 @@ final class DiagnosisApi {
                                                 + " 20260314-090700-3fa9c1"));
         DiagnosisFilter filter =
                 filterOf(Parameters.NONE.with("q", parameters.params().get("q")), caller);
-        Set<Incidents.Detail> details = details(parameters);
+        Set<IncidentFinder.Detail> details = details(parameters);
         if (parameters.bool("chart", false)) {
-            details.add(Incidents.Detail.CHART);
+            details.add(IncidentFinder.Detail.CHART);
         }
         IncidentReport report =
                 answer(
                         parameters,
                         caller,
                         filter,
-                        session -> Incidents.withId(session, filter.query(), id, details));
+                        session -> IncidentFinder.withId(session, filter.query(), id, details));
         if (report.incidents().isEmpty()) {
             throw new ApiException(
                     HttpStatus.NOT_FOUND,
@@ -155,13 +156,13 @@ final class DiagnosisApi {
         return report;
     }
 
-    private static Set<Incidents.Detail> details(Parameters parameters) throws ApiException {
-        Set<Incidents.Detail> details = EnumSet.noneOf(Incidents.Detail.class);
+    private static Set<IncidentFinder.Detail> details(Parameters parameters) throws ApiException {
+        Set<IncidentFinder.Detail> details = EnumSet.noneOf(IncidentFinder.Detail.class);
         if (parameters.bool("attributes", true)) {
-            details.add(Incidents.Detail.ATTRIBUTES);
+            details.add(IncidentFinder.Detail.ATTRIBUTES);
         }
         if (parameters.bool("changes", false)) {
-            details.add(Incidents.Detail.CHANGES);
+            details.add(IncidentFinder.Detail.CHANGES);
         }
         return details;
     }
@@ -171,7 +172,10 @@ final class DiagnosisApi {
         DiagnosisFilter filter = filterOf(parameters, caller);
         long step = stepSeconds(parameters, filter);
         return answer(
-                parameters, caller, filter, session -> ErrorGroups.report(session, filter, step));
+                parameters,
+                caller,
+                filter,
+                session -> ErrorReportBuilder.report(session, filter, step));
     }
 
     ErrorImpact impact(Parameters parameters, Caller caller)
@@ -183,7 +187,7 @@ final class DiagnosisApi {
                         parameters,
                         caller,
                         filter,
-                        session -> ErrorGroups.impact(session, filter, step, group))
+                        session -> ErrorReportBuilder.impact(session, filter, step, group))
                 .orElseThrow(() ->
                         new ApiException(
                                 HttpStatus.NOT_FOUND,
@@ -212,13 +216,13 @@ final class DiagnosisApi {
                 caller,
                 current,
                 session -> {
-                    Changes changes;
+                    ChangeAnalyzer changes;
                     if (ofLastRuns) {
-                        changes = Changes.betweenLastRuns(session, current, baseline);
+                        changes = ChangeAnalyzer.betweenLastRuns(session, current, baseline);
                     } else if (ofRuns) {
-                        changes = Changes.betweenRuns(session, current, baseline);
+                        changes = ChangeAnalyzer.betweenRuns(session, current, baseline);
                     } else {
-                        changes = Changes.between(session, current, baseline);
+                        changes = ChangeAnalyzer.between(session, current, baseline);
                     }
                     return isQuick
                             ? changes.quickReport()
@@ -226,13 +230,13 @@ final class DiagnosisApi {
                 });
     }
 
-    Runs.Report runs(Parameters parameters, Caller caller)
+    AppRuns.Report runs(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         DiagnosisFilter filter = filterOf(parameters, caller);
-        return answer(parameters, caller, filter, session -> RunSearch.in(session, filter));
+        return answer(parameters, caller, filter, session -> AppRunFinder.in(session, filter));
     }
 
-    AttributePlan.Report changedAttributes(Parameters parameters, Caller caller)
+    AttributeComparisonPlan.Report changedAttributes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         DiagnosisFilter current = filterOf(parameters, caller);
         DiagnosisFilter baseline = baseline(parameters, current, caller);
@@ -241,9 +245,9 @@ final class DiagnosisApi {
                     "a plan needs fixed times: replace lastRuns by the times in the field runs of"
                             + " /api/changes");
         }
-        AttributePlan plan;
+        AttributeComparisonPlan plan;
         try {
-            plan = AttributePlan.parse(parameters.text("plan").orElse(""));
+            plan = AttributeComparisonPlan.parse(parameters.text("plan").orElse(""));
         } catch (IllegalArgumentException _) {
             throw ApiException.badRequest(
                     "invalid plan: expected the attributePlan that /api/changes returns with"
@@ -262,7 +266,7 @@ final class DiagnosisApi {
                 caller,
                 traces,
                 session -> {
-                    MapBuilder map = new MapBuilder(session, traces);
+                    ServiceMapBuilder map = new ServiceMapBuilder(session, traces);
                     if (calls) {
                         map.addCalls(session.now());
                     }
@@ -298,17 +302,18 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         boolean shared = parameters.bool("shared", false);
         long maxTraces = parameters.number("maxTraces", Long.MAX_VALUE, 0);
-        boolean explains = fields.isPresent() && parameters.bool(Explained.PARAMETER, false);
-        Optional<QueryReport> report =
+        boolean explains = fields.isPresent() && parameters.bool(ExplainedResult.PARAMETER, false);
+        Optional<ExplainReport> report =
                 fields.filter(_ -> explains)
                         .map(_ ->
-                                new QueryReport(filter.nanos().min(), filter.nanos().max(), false));
+                                new ExplainReport(
+                                        filter.nanos().min(), filter.nanos().max(), false));
         QueryContext context =
                 api.query(
                         caller,
                         Operation.SEARCH,
                         filter.query(),
-                        report.isPresent() ? report.get() : Explanation.NONE);
+                        report.isPresent() ? report.get() : ExplainListener.NONE);
         Instant now = api.clock().instant();
         T answer =
                 api.frontend()
@@ -329,7 +334,7 @@ final class DiagnosisApi {
         report.ifPresent(ended ->
                 fields.orElseThrow()
                         .set(
-                                Explained.PARAMETER,
+                                ExplainedResult.PARAMETER,
                                 ended.toJson(
                                         QueryOutline.of(TraceQl.parse(filter.query())),
                                         List.of())));

@@ -31,7 +31,7 @@ final class ExplainApi {
         // A search reads only q, and would otherwise run unfiltered.
         Parameters parameters = call.parameters().with("q", query);
         boolean instant = parameters.bool("instant", false);
-        Explained explained =
+        ExplainedResult explained =
                 isMetrics(query)
                         ? metrics.explained(parameters, instant, call.caller())
                         : search.explained(parameters, call.caller());

@@ -14,7 +14,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.querier.api.mcp.McpServer;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.request.ApiException;
@@ -79,7 +79,7 @@ final class McpApi implements AutoCloseable {
             byte[] message = call.body(MAX_MESSAGE_BYTES);
             return call.request().method() == HttpMethod.POST
                     ? post(call.request(), message, call.caller())
-                    : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
+                    : PlainTextResponses.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
         }
         Optional<McpServer.Answer> refusal =
                 McpServer.refuseRevision(call.request().headers()::get);
@@ -89,7 +89,8 @@ final class McpApi implements AutoCloseable {
         String key = owner + '/' + session;
         if (call.request().method() == HttpMethod.GET) {
             return session.isEmpty()
-                    ? PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "expected POST, or a session id")
+                    ? PlainTextResponses.of(
+                            HttpStatus.METHOD_NOT_ALLOWED, "expected POST, or a session id")
                     : stream(call.ctx(), key);
         }
         // Without a session too: that is how Grafana's MCP server detects this one.
@@ -103,7 +104,7 @@ final class McpApi implements AutoCloseable {
     private HttpResponse post(HttpRequest request, byte[] message, Caller caller) {
         MediaType type = request.contentType();
         if (type == null || !type.is(MediaType.JSON)) {
-            return PlainText.of(
+            return PlainTextResponses.of(
                     HttpStatus.BAD_REQUEST, "Invalid content type: must be 'application/json'");
         }
         return respond(server.answer(message, request.headers()::get, caller));
@@ -124,7 +125,7 @@ final class McpApi implements AutoCloseable {
 
     private HttpResponse stream(ServiceRequestContext ctx, String session) {
         if (streams.size() >= MAX_STREAMS) {
-            return PlainText.of(HttpStatus.TOO_MANY_REQUESTS, "too many streams are open");
+            return PlainTextResponses.of(HttpStatus.TOO_MANY_REQUESTS, "too many streams are open");
         }
         ctx.clearRequestTimeout();
         HttpResponseWriter stream = HttpResponse.streaming();

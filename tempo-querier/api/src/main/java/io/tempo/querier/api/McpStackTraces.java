@@ -7,10 +7,10 @@ import com.google.common.collect.Iterables;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.api.request.ApiException;
-import io.tempo.querier.api.request.LogRecordForm;
+import io.tempo.querier.api.request.LogRecordFormat;
 import io.tempo.querier.frontend.context.Caller;
 
 import java.util.HexFormat;
@@ -110,7 +110,7 @@ final class McpStackTraces {
                 traces
                         .v2(
                                 example.path("traceID").asText(),
-                                LogRecordForm.AS_STORED,
+                                LogRecordFormat.AS_STORED,
                                 caller.auxiliary())
                         .getTrace()
                         .getResourceSpansList()
@@ -127,7 +127,7 @@ final class McpStackTraces {
                         .flatMap(McpStackTraces::attributesOf);
         Stream<List<KeyValue>> logged =
                 spans.stream()
-                        .filter(span -> span.getName().equals(LoggedExceptions.SPAN_NAME))
+                        .filter(span -> span.getName().equals(LogRecordSpans.SPAN_NAME))
                         .flatMap(McpStackTraces::attributesOf)
                         .filter(attributes -> isExceptionOf(group, attributes));
         return Stream.concat(own, logged)

@@ -2,18 +2,19 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.api.diff.TraceComparison;
 import io.tempo.querier.api.diff.TraceOperations;
+import io.tempo.querier.api.mcp.CompactResponses;
 import io.tempo.querier.api.mcp.Documents;
-import io.tempo.querier.api.mcp.ShortForm;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.response.JsonTrees;
 import io.tempo.querier.api.response.LlmFormat;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.context.Caller;
 
 import java.time.Clock;
@@ -42,15 +43,15 @@ final class McpTools {
     List<Tool<Caller>> all(
             SearchApi search,
             MetricsApi metrics,
-            TextApi text,
+            FreeTextApi text,
             TraceApi traces,
             DiagnosisApi diagnosis) {
         List<Tool<Caller>> tools = new ArrayList<>();
-        McpSearch searches = new McpSearch(search, text, clock);
+        McpSearchTool searches = new McpSearchTool(search, text, clock);
         tools.add(searches.tool());
-        tools.addAll(new McpMetrics(metrics, text, clock).tools());
-        tools.add(new McpTrace(traces, searches, clock).tool());
-        tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
+        tools.addAll(new McpMetricsTools(metrics, text, clock).tools());
+        tools.add(new McpTraceTool(traces, searches, clock).tool());
+        tools.addAll(new McpDiagnosisTools(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(diffTool());
         tools.add(attributeNamesTool());
         tools.add(attributeValuesTool());
@@ -76,8 +77,7 @@ final class McpTools {
                         + " or for another time, then spans, fields and attributes.",
                 List.of(
                         Tool.Argument.required("base_trace_id", "the trace to start from"),
-                        Tool.Argument.required(
-                                "compare_trace_id", "the trace to compare with it"),
+                        Tool.Argument.required("compare_trace_id", "the trace to compare with it"),
                         sideTime("base_start"),
                         sideTime("base_end"),
                         sideTime("compare_start"),
@@ -98,7 +98,7 @@ final class McpTools {
                 "get-attribute-names",
                 "Lists which attributes spans have, by scope. Use it before you write a"
                         + " query.",
-                McpRange.argumentsOfTags(
+                McpTimeRange.argumentsOfTags(
                         new Tool.Argument(
                                 "scope",
                                 "lists the attributes of this scope only",
@@ -116,16 +116,18 @@ final class McpTools {
     private Tool.Content attributeNames(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         Parameters parameters =
-                McpRange.ofTags(arguments, clock.instant()).with("scope", arguments.get("scope"));
-        var names = tags.namesV2(parameters, caller, PartialAnswers.unwanted());
-        return McpForm.FULL.content("attribute-names", JsonTrees.of(names), "Ask for one scope.");
+                McpTimeRange.ofTags(arguments, clock.instant())
+                        .with("scope", arguments.get("scope"));
+        var names = tags.namesV2(parameters, caller, PartialResultListener.unwanted());
+        return McpResponseDetail.FULL.content(
+                "attribute-names", JsonTrees.of(names), "Ask for one scope.");
     }
 
     private Tool<Caller> attributeValuesTool() {
         return new Tool<>(
                 "get-attribute-values",
                 "Lists the values of an attribute, by type. Use it before you write a query.",
-                McpRange.argumentsOfTags(
+                McpTimeRange.argumentsOfTags(
                         Tool.Argument.required(
                                 "name",
                                 "the attribute with its scope, such as"
@@ -140,12 +142,12 @@ final class McpTools {
     private Tool.Content attributeValues(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         Parameters parameters =
-                McpRange.ofTags(arguments, clock.instant())
+                McpTimeRange.ofTags(arguments, clock.instant())
                         .with(TagApi.TAG, inAnyScope(arguments.get("name")))
                         .with("q", arguments.get("filter-query"));
-        var reply = tags.valuesV2(parameters, caller, PartialAnswers.unwanted());
+        var reply = tags.valuesV2(parameters, caller, PartialResultListener.unwanted());
         ObjectNode values = LlmFormat.tagValues(reply);
-        return McpForm.FULL.content(
+        return McpResponseDetail.FULL.content(
                 "attribute-values", values, "Narrow the time range, or use filter-query.");
     }
 
@@ -181,16 +183,16 @@ final class McpTools {
                 format.isPresent()
                         ? comparison.json(TraceDiffApi.format(format.get()))
                         : comparison.json(
-                                TraceComparison.Format.SUMMARY_AND_PATCH, ShortForm.MAX_BYTES / 2));
+                                TraceComparison.Format.SUMMARY_AND_PATCH,
+                                CompactResponses.MAX_BYTES / 2));
         if (format.isEmpty() && answer.get("patchOmitted") instanceof ObjectNode omitted) {
             omitted.put("advice", "Set format to get the differences of all spans.");
         }
-        return McpForm.FULL.content(
+        return McpResponseDetail.FULL.content(
                 "traces-diff", answer, "Read single spans with the query of get-trace.");
     }
 
-    private TraceDiffApi.Side side(Map<String, String> arguments, String role)
-            throws ApiException {
+    private TraceDiffApi.Side side(Map<String, String> arguments, String role) throws ApiException {
         return new TraceDiffApi.Side(
                 role,
                 arguments.get(role + "_trace_id"),
@@ -199,7 +201,7 @@ final class McpTools {
     }
 
     private String seconds(Map<String, String> arguments, String name) throws ApiException {
-        return McpRange.time(arguments, name, clock.instant())
+        return McpTimeRange.time(arguments, name, clock.instant())
                 .map(time -> Long.toString(time.getEpochSecond()))
                 .orElse("");
     }

@@ -15,9 +15,9 @@ import io.tempo.querier.api.request.MetricsParameters;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.response.ResponseFormat;
 import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
 import io.tempo.querier.job.SeriesTask;
@@ -38,7 +38,7 @@ final class MetricsApi {
     HttpResponse serve(ApiCall call, boolean instant) throws Exception {
         Parameters parameters = call.parameters();
         Caller caller = call.caller();
-        if (parameters.bool(Explained.PARAMETER, false)) {
+        if (parameters.bool(ExplainedResult.PARAMETER, false)) {
             return explained(parameters, instant, caller).response(ResponseFormat.JSON);
         }
         Message reply = whole(parse(parameters, instant, caller), caller);
@@ -46,13 +46,13 @@ final class MetricsApi {
     }
 
     /** Answers, and reports what was looked at. */
-    Explained explained(Parameters parameters, boolean instant, Caller caller)
+    ExplainedResult explained(Parameters parameters, boolean instant, Caller caller)
             throws ApiException, InterruptedException {
         MetricsParameters question = api.metrics(parameters, instant, caller);
-        QueryReport report =
-                new QueryReport(question.axis().startNanos(), question.axis().endNanos());
+        ExplainReport report =
+                new ExplainReport(question.axis().startNanos(), question.axis().endNanos());
         Message reply = whole(question, caller, report);
-        return new Explained(
+        return new ExplainedResult(
                 reply,
                 report.toJson(
                         QueryOutline.of(TraceQl.parse(question.query())), settings(question)));
@@ -63,15 +63,13 @@ final class MetricsApi {
         return api.metrics(parameters, instant, caller);
     }
 
-    Message whole(MetricsParameters query, Caller caller)
-            throws InterruptedException {
-        return whole(query, caller, Explanation.NONE);
+    Message whole(MetricsParameters query, Caller caller) throws InterruptedException {
+        return whole(query, caller, ExplainListener.NONE);
     }
 
-    private Message whole(
-            MetricsParameters question, Caller caller, Explanation explanation)
+    private Message whole(MetricsParameters question, Caller caller, ExplainListener explanation)
             throws InterruptedException {
-        MetricsAnswer answer = ask(question, caller, PartialAnswers.unwanted(), explanation);
+        MetricsAnswer answer = ask(question, caller, PartialResultListener.unwanted(), explanation);
         return question.instant() ? instantReply(answer) : rangeReply(answer, question);
     }
 
@@ -80,26 +78,32 @@ final class MetricsApi {
      * complete and that earlier ones did not have.
      */
     QueryRangeResponse range(
-            Parameters parameters, Caller caller, PartialAnswers<QueryRangeResponse> partial)
+            Parameters parameters, Caller caller, PartialResultListener<QueryRangeResponse> partial)
             throws ApiException, InterruptedException {
         MetricsParameters question = api.metrics(parameters, false, caller);
         Growth growth = new Growth(question.axis().intervals());
         return rangeReply(
-                ask(question, caller, partial.from(growth::message), Explanation.NONE), question);
+                ask(question, caller, partial.from(growth::message), ExplainListener.NONE),
+                question);
     }
 
-    private static QueryRangeResponse rangeReply(
-            MetricsAnswer answer, MetricsParameters question) {
+    private static QueryRangeResponse rangeReply(MetricsAnswer answer, MetricsParameters question) {
         return message(answer, 0, answer.axis().intervals(), question.exact());
     }
 
     /** Answers with one value for the whole time; partial answers have none yet. */
     QueryInstantResponse instant(
-            Parameters parameters, Caller caller, PartialAnswers<QueryInstantResponse> partial)
+            Parameters parameters,
+            Caller caller,
+            PartialResultListener<QueryInstantResponse> partial)
             throws ApiException, InterruptedException {
         MetricsParameters question = api.metrics(parameters, true, caller);
         return instantReply(
-                ask(question, caller, partial.from(MetricsApi::withoutSeries), Explanation.NONE));
+                ask(
+                        question,
+                        caller,
+                        partial.from(MetricsApi::withoutSeries),
+                        ExplainListener.NONE));
     }
 
     private static QueryInstantResponse instantReply(MetricsAnswer answer) {
@@ -136,8 +140,8 @@ final class MetricsApi {
     private MetricsAnswer ask(
             MetricsParameters question,
             Caller caller,
-            PartialAnswers<MetricsAnswer> partial,
-            Explanation explanation)
+            PartialResultListener<MetricsAnswer> partial,
+            ExplainListener explanation)
             throws InterruptedException {
         QueryContext query = api.query(caller, Operation.METRICS, question.query(), explanation);
         SeriesTask task =
@@ -182,7 +186,9 @@ final class MetricsApi {
     }
 
     private static PartialStatus status(MetricsAnswer answer) {
-        return answer.caveats().plus(answer.work().caveats()).equals(Caveats.NONE) ? PartialStatus.COMPLETE : PartialStatus.PARTIAL;
+        return answer.caveats().plus(answer.work().caveats()).equals(Caveats.NONE)
+                ? PartialStatus.COMPLETE
+                : PartialStatus.PARTIAL;
     }
 
     /** Grafana shows the message, but not the headers. */

@@ -7,23 +7,23 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.Caveats;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PermanentDeletion;
+import io.tempo.core.server.PermanentDeletionPolicy;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
-import io.tempo.core.server.UrlParameters;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.UrlParameterCheck;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
-import io.tempo.querier.api.pins.PinRules;
-import io.tempo.querier.api.pins.Pinning;
-import io.tempo.querier.api.pins.Unpinning;
+import io.tempo.querier.api.pins.PinPolicy;
+import io.tempo.querier.api.pins.TracePinner;
+import io.tempo.querier.api.pins.TraceUnpinner;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.response.ResponseFormat;
 import io.tempo.querier.frontend.context.Caller;
@@ -49,12 +49,12 @@ final class PinApi {
     private static final int MAX_BODY_BYTES = 64 << 10;
     private static final int CONCURRENT_READS = 32;
 
-    private static final UrlParameters LISTING =
-            UrlParameters.none("a trace id belongs in the path, as in /api/pins/ID");
-    private static final UrlParameters PINNING =
-            UrlParameters.none("a note belongs in the JSON body, as in {\"note\": \"text\"}");
-    private static final UrlParameters UNPINNING =
-            new UrlParameters(
+    private static final UrlParameterCheck LISTING =
+            UrlParameterCheck.none("a trace id belongs in the path, as in /api/pins/ID");
+    private static final UrlParameterCheck PINNING =
+            UrlParameterCheck.none("a note belongs in the JSON body, as in {\"note\": \"text\"}");
+    private static final UrlParameterCheck UNPINNING =
+            new UrlParameterCheck(
                     List.of("force"),
                     "the request removes all pins of the trace in its path; GET lists them");
 
@@ -63,30 +63,36 @@ final class PinApi {
                     .thenComparing(pin -> pin.path("traceID").asText());
 
     private final PinStore store;
-    private final PinRules rules;
-    private final Pinning pinning;
-    private final Unpinning unpinning;
+    private final PinPolicy rules;
+    private final TracePinner pinning;
+    private final TraceUnpinner unpinning;
 
-    PinApi(ApiContext api, PinStore store, PinRules rules) {
+    PinApi(ApiContext api, PinStore store, PinPolicy rules) {
         this.store = store;
         this.rules = rules;
         BiFunction<Caller, TraceId, QueryContext> lookups =
                 (caller, id) -> api.query(caller, QueryContext.Operation.TRACES, id.toHex());
-        this.pinning = new Pinning(api.frontend(), lookups, api.clock(), store, rules);
-        this.unpinning = new Unpinning(api.frontend(), lookups, store);
+        this.pinning = new TracePinner(api.frontend(), lookups, api.clock(), store, rules);
+        this.unpinning = new TraceUnpinner(api.frontend(), lookups, store);
     }
 
     void register(ServerBuilder server, String path, ApiHandler handler) {
         String one = path + "/{traceID}";
-        server.route().get(path).build(service(Access.READ, LISTING, handler, this::list));
-        server.route().get(one).build(service(Access.READ, LISTING, handler, this::ofTrace));
-        server.route().post(one).build(service(Access.ADMIN_OR_READ, PINNING, handler, this::pin));
-        server.route().delete(one).build(service(Access.UNPIN, UNPINNING, handler, this::unpin));
+        server.route().get(path).build(service(RoutePermission.READ, LISTING, handler, this::list));
+        server.route()
+                .get(one)
+                .build(service(RoutePermission.READ, LISTING, handler, this::ofTrace));
+        server.route()
+                .post(one)
+                .build(service(RoutePermission.ADMIN_OR_READ, PINNING, handler, this::pin));
+        server.route()
+                .delete(one)
+                .build(service(RoutePermission.UNPIN, UNPINNING, handler, this::unpin));
     }
 
     private static HttpService service(
-            Access access,
-            UrlParameters parameters,
+            RoutePermission access,
+            UrlParameterCheck parameters,
             ApiHandler handler,
             ApiHandler.Endpoint endpoint) {
         HttpService service =
@@ -124,7 +130,7 @@ final class PinApi {
         Concurrently.forEach(
                 pins, CONCURRENT_READS, pin -> describe(call, pin).ifPresent(described::add));
         described.sort(NEWEST_FIRST);
-        Limits.Pins limits = rules.limits().apply(call.caller().first());
+        OverrideLimits.Pins limits = rules.limits().apply(call.caller().first());
         ObjectNode json = Json.MAPPER.createObjectNode();
         json.putArray("pins").addAll(described);
         return ResponseFormat.json(
@@ -167,7 +173,7 @@ final class PinApi {
     /** Why the request may not delete permanently; empty if it may. */
     private static Optional<String> deletionRefusal(ApiCall call) {
         try {
-            PermanentDeletion.authorize(call.ctx());
+            PermanentDeletionPolicy.authorize(call.ctx());
             return Optional.empty();
         } catch (RequestException e) {
             return Optional.of(e.getMessage());

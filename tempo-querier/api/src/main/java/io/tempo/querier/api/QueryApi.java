@@ -14,17 +14,17 @@ import io.grpc.ServerServiceDefinition;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Access;
 import io.tempo.core.server.FastGzip;
-import io.tempo.core.server.OwnLengthLimit;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
+import io.tempo.core.server.RequestLengthOverride;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.storage.pins.PinStore;
-import io.tempo.querier.api.pins.PinRules;
+import io.tempo.querier.api.pins.PinPolicy;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.QueryLimits;
 import io.tempo.querier.api.response.ResponseFormat;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.context.Caller;
 
@@ -74,9 +74,9 @@ public final class QueryApi implements AutoCloseable {
     private final TagApi tags;
     private final MetricsApi metrics;
     private final ExplainApi explain;
-    private final TextApi text;
+    private final FreeTextApi text;
     private final TraceDiffApi differences;
-    private final CauseApi causes;
+    private final RootCauseApi causes;
     private final DiagnosisApi diagnosis;
     private final Optional<McpApi> mcp;
     private final StreamingApi streaming;
@@ -99,9 +99,9 @@ public final class QueryApi implements AutoCloseable {
         this.tags = new TagApi(api);
         this.metrics = new MetricsApi(api);
         this.explain = new ExplainApi(search, metrics, config);
-        this.text = new TextApi(search, tags, traces, api);
+        this.text = new FreeTextApi(search, tags, traces, api);
         this.differences = new TraceDiffApi(traces);
-        this.causes = new CauseApi(traces, frontend);
+        this.causes = new RootCauseApi(traces, frontend);
         this.diagnosis = new DiagnosisApi(api);
         McpTools tools = new McpTools(differences, tags, clock);
         this.mcp =
@@ -121,12 +121,15 @@ public final class QueryApi implements AutoCloseable {
         String api = prefix + "/api";
         server.service(
                 api + "/echo",
-                Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
+                RoutePermission.READ.apply(
+                        (ctx, request) -> PlainTextResponses.of(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
         add(server, api + "/v2/traces/batch", new TraceBatchApi(context, traces)::batch);
         HttpService ofSent = handler.service(causes::ofSent);
-        server.service(api + "/v2/traces/cause", new OwnLengthLimit(Access.READ.apply(ofSent)));
+        server.service(
+                api + "/v2/traces/cause",
+                new RequestLengthOverride(RoutePermission.READ.apply(ofSent)));
         add(server, api + "/v2/traces/{traceID}", traces::v2);
         add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);
         add(server, api + "/v2/traces/{traceID}/outline", traces::outline, List.of(new FastGzip()));
@@ -155,8 +158,9 @@ public final class QueryApi implements AutoCloseable {
         HttpService models =
                 mcp.isPresent()
                         ? handler.service(mcp.get()::serve)
-                        : (ctx, request) -> PlainText.line(HttpStatus.NOT_FOUND, MCP_IS_OFF);
-        server.service(api + "/mcp", Access.MCP.apply(models));
+                        : (ctx, request) ->
+                                PlainTextResponses.line(HttpStatus.NOT_FOUND, MCP_IS_OFF);
+        server.service(api + "/mcp", RoutePermission.MCP.apply(models));
     }
 
     /**
@@ -164,7 +168,7 @@ public final class QueryApi implements AutoCloseable {
      *
      * @param prefix as of {@link #register}
      */
-    public void registerPins(ServerBuilder server, String prefix, PinStore pins, PinRules rules) {
+    public void registerPins(ServerBuilder server, String prefix, PinStore pins, PinPolicy rules) {
         new PinApi(context, pins, rules).register(server, prefix + "/api/pins", handler);
     }
 
@@ -176,16 +180,19 @@ public final class QueryApi implements AutoCloseable {
     public void registerStreams(ServerBuilder server, String prefix) {
         ServerServiceDefinition methods = streaming.bindService();
         GrpcServiceBuilder service =
-                GrpcService.builder().jsonMarshallerFactory(StrictJson::of).addService(methods);
+                GrpcService.builder()
+                        .jsonMarshallerFactory(StrictJsonMarshaller::of)
+                        .addService(methods);
         if (!prefix.isEmpty()) {
             service.addService(prefix + "/" + methods.getServiceDescriptor().getName(), methods);
         }
-        server.service(service.build(), Access.READ);
+        server.service(service.build(), RoutePermission.READ);
     }
 
     /** Makes what a page of the web UI shows. */
     private interface Report {
-        Record of(DiagnosisApi api, Parameters parameters, Caller caller) throws ApiException, InterruptedException;
+        Record of(DiagnosisApi api, Parameters parameters, Caller caller)
+                throws ApiException, InterruptedException;
     }
 
     private ApiHandler.Endpoint page(Report report) {
@@ -204,7 +211,7 @@ public final class QueryApi implements AutoCloseable {
                                 question.ask(
                                         call.parameters(),
                                         call.caller(),
-                                        PartialAnswers.unwanted()));
+                                        PartialResultListener.unwanted()));
     }
 
     private void add(ServerBuilder server, String path, ApiHandler.Endpoint endpoint) {
@@ -216,7 +223,7 @@ public final class QueryApi implements AutoCloseable {
             String path,
             ApiHandler.Endpoint endpoint,
             List<StreamEncoderFactory> encoders) {
-        HttpService service = Access.READ.apply(handler.service(endpoint));
+        HttpService service = RoutePermission.READ.apply(handler.service(endpoint));
         server.service(
                 path,
                 service.decorate(

@@ -14,13 +14,13 @@ import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.QueryLimits;
 import io.tempo.querier.api.request.SearchParameters;
 import io.tempo.querier.api.response.ResponseFormat;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.job.SearchTask;
 
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class SearchApi {
         Parameters parameters = call.parameters();
         Caller caller = call.caller();
         ResponseFormat format = call.format();
-        if (parameters.bool(Explained.PARAMETER, false)) {
+        if (parameters.bool(ExplainedResult.PARAMETER, false)) {
             return explained(parameters, caller).response(format);
         }
         SearchParameters search = api.search(parameters, caller);
@@ -49,8 +49,8 @@ final class SearchApi {
                         search,
                         task(search),
                         caller,
-                        PartialAnswers.unwanted(),
-                        Explanation.NONE);
+                        PartialResultListener.unwanted(),
+                        ExplainListener.NONE);
         SearchResponse reply = reply(answer, search, caller);
         return search.cursor().isEmpty()
                 ? format.response(call.withRequestedMetrics(reply, format))
@@ -59,20 +59,26 @@ final class SearchApi {
 
     /** Answers; partial answers have the best traces found so far. */
     SearchResponse search(
-            Parameters parameters, Caller caller, PartialAnswers<SearchResponse> partial)
+            Parameters parameters, Caller caller, PartialResultListener<SearchResponse> partial)
             throws ApiException, InterruptedException {
         SearchParameters search = api.search(parameters, caller);
-        return reply(search(search, task(search), caller, partial, Explanation.NONE), search, caller);
+        return reply(
+                search(search, task(search), caller, partial, ExplainListener.NONE),
+                search,
+                caller);
     }
 
     /** Answers, and reports what was looked at. */
-    Explained explained(Parameters parameters, Caller caller)
+    ExplainedResult explained(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         SearchParameters search = api.search(parameters, caller);
         SearchTask task = task(search);
-        QueryReport report = new QueryReport(task.startNanos(), task.endNanos());
+        ExplainReport report = new ExplainReport(task.startNanos(), task.endNanos());
         SearchResponse reply =
-                reply(search(search, task, caller, PartialAnswers.unwanted(), report), search, caller);
+                reply(
+                        search(search, task, caller, PartialResultListener.unwanted(), report),
+                        search,
+                        caller);
         List<String> settings =
                 List.of(
                         "at most "
@@ -84,16 +90,15 @@ final class SearchApi {
                                     case RANDOM -> "a random sample";
                                 },
                         "at most " + search.spansPerSpanSet() + " spans shown of each span set");
-        return new Explained(reply, report.toJson(outline(search), settings));
+        return new ExplainedResult(reply, report.toJson(outline(search), settings));
     }
 
     private static QueryOutline outline(SearchParameters search) {
         return search.query()
                 .map(text -> QueryOutline.of(TraceQl.parse(text)))
-                .orElseGet(
-                        () ->
-                                QueryOutline.ofTags(
-                                        search.tags(), search.minDuration(), search.maxDuration()));
+                .orElseGet(() ->
+                        QueryOutline.ofTags(
+                                search.tags(), search.minDuration(), search.maxDuration()));
     }
 
     private SearchResponse reply(SearchAnswer answer, SearchParameters search, Caller caller) {
@@ -107,13 +112,13 @@ final class SearchApi {
             SearchParameters search,
             SearchTask task,
             Caller caller,
-            PartialAnswers<SearchResponse> partial,
-            Explanation explanation)
+            PartialResultListener<SearchResponse> partial,
+            ExplainListener explanation)
             throws InterruptedException {
         QueryLimits limit = api.limits(caller);
         String text = search.query().orElseGet(() -> search.tags().toString());
         QueryContext query = api.query(caller, Operation.SEARCH, text, explanation);
-        PartialAnswers<SearchAnswer> messages =
+        PartialResultListener<SearchAnswer> messages =
                 partial.from(soFar -> message(soFar, search, limit));
         return search.page().isPresent()
                 ? api.frontend().search(query, task, search.page().get().page(), messages)
@@ -122,21 +127,20 @@ final class SearchApi {
 
     private SearchTask task(SearchParameters parameters) {
         return new SearchTask(
-                parameters
-                        .query()
-                        .<SearchTask.Question>map(SearchTask.Question.TraceQlQuery::new)
-                        .orElseGet(
-                                () ->
+                        parameters
+                                .query()
+                                .<SearchTask.Question>map(SearchTask.Question.TraceQlQuery::new)
+                                .orElseGet(() ->
                                         new SearchTask.Question.Tags(
                                                 parameters.tags(),
                                                 nanos(parameters.minDuration()),
                                                 nanos(parameters.maxDuration()))),
-                new SearchTask.Limits(
-                        parameters.window().startNanos(),
-                        parameters.window().endNanos(),
-                        parameters.limit(),
-                        parameters.spansPerSpanSet(),
-                        api.frontend().maxAnswerBytes()))
+                        new SearchTask.Limits(
+                                parameters.window().startNanos(),
+                                parameters.window().endNanos(),
+                                parameters.limit(),
+                                parameters.spansPerSpanSet(),
+                                api.frontend().maxAnswerBytes()))
                 .since(parameters.cursor().orElse(0));
     }
 
@@ -164,7 +168,7 @@ final class SearchApi {
         return response.setMetrics(metrics(answer.work())).build();
     }
 
-    static SearchMetrics metrics(QueryWork work) {
+    static SearchMetrics metrics(QueryWorkStats work) {
         SearchMetrics.Builder metrics =
                 SearchMetrics.newBuilder()
                         .setInspectedTraces((int) work.work().traces())

@@ -60,18 +60,18 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
                         .with("limit", unsigned(request.getLimit()))
                         .with("spss", unsigned(request.getSpansPerSpanSet()))
                         .with(PageToken.PARAMETER, request.getPage());
-        stream(search::search, parameters, StreamedDifferences.ofList(), client);
+        stream(search::search, parameters, StreamingDeltas.ofList(), client);
     }
 
     @Override
     public void searchTags(SearchTagsRequest request, StreamObserver<SearchTagsResponse> client) {
-        stream(tags::namesV1, parameters(request), StreamedDifferences.ofList(), client);
+        stream(tags::namesV1, parameters(request), StreamingDeltas.ofList(), client);
     }
 
     @Override
     public void searchTagsV2(
             SearchTagsRequest request, StreamObserver<SearchTagsV2Response> client) {
-        stream(tags::namesV2, parameters(request), StreamedDifferences.ofScopedNames(), client);
+        stream(tags::namesV2, parameters(request), StreamingDeltas.ofScopedNames(), client);
     }
 
     private static Parameters parameters(SearchTagsRequest request) {
@@ -83,13 +83,13 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
     @Override
     public void searchTagValues(
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesResponse> client) {
-        stream(tags::valuesV1, parameters(request), StreamedDifferences.ofList(), client);
+        stream(tags::valuesV1, parameters(request), StreamingDeltas.ofList(), client);
     }
 
     @Override
     public void searchTagValuesV2(
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesV2Response> client) {
-        stream(tags::valuesV2, parameters(request), StreamedDifferences.ofList(), client);
+        stream(tags::valuesV2, parameters(request), StreamingDeltas.ofList(), client);
     }
 
     private static Parameters parameters(SearchTagValuesRequest request) {

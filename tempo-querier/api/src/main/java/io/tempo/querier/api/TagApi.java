@@ -13,8 +13,8 @@ import io.tempo.core.tempopb.SearchTagValuesV2Response;
 import io.tempo.core.tempopb.SearchTagsResponse;
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression;
-import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.TagQuery;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
@@ -23,11 +23,11 @@ import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.SearchParameters;
 import io.tempo.querier.api.request.TimeWindow;
 import io.tempo.querier.api.response.LlmFormat;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.QueryFrontend.TagAnswer;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
@@ -60,7 +60,7 @@ final class TagApi {
 
     /** Names, in one list. */
     SearchTagsResponse namesV1(
-            Parameters parameters, Caller caller, PartialAnswers<SearchTagsResponse> partial)
+            Parameters parameters, Caller caller, PartialResultListener<SearchTagsResponse> partial)
             throws ApiException, InterruptedException {
         String scope = scope(parameters);
         int limit = limit(parameters);
@@ -90,7 +90,7 @@ final class TagApi {
 
     /** Names by scope. */
     SearchTagsV2Response namesV2(
-            Parameters parameters, Caller caller, PartialAnswers<SearchTagsV2Response> partial)
+            Parameters parameters, Caller caller, PartialResultListener<SearchTagsV2Response> partial)
             throws ApiException, InterruptedException {
         String scope = scope(parameters);
         if (scope.equals(INTRINSIC)) {
@@ -132,7 +132,7 @@ final class TagApi {
             String scope,
             SpanFilter filter,
             Function<TagAnswer<TagNames>, M> message,
-            PartialAnswers<M> partial)
+            PartialResultListener<M> partial)
             throws ApiException, InterruptedException {
         EnumSet<AttributeScope> scopes =
                 scope.equals(NONE)
@@ -158,7 +158,7 @@ final class TagApi {
 
     HttpResponse valuesV2(ApiCall call) throws Exception {
         SearchTagValuesV2Response reply =
-                valuesV2(call.parameters(), call.caller(), PartialAnswers.unwanted());
+                valuesV2(call.parameters(), call.caller(), PartialResultListener.unwanted());
         return LlmFormat.isAskedFor(call.request().headers())
                 ? LlmFormat.response(LlmFormat.tagValues(reply))
                 : call.format().response(reply);
@@ -166,7 +166,7 @@ final class TagApi {
 
     /** Values as text, of spans and resources together. */
     SearchTagValuesResponse valuesV1(
-            Parameters parameters, Caller caller, PartialAnswers<SearchTagValuesResponse> partial)
+            Parameters parameters, Caller caller, PartialResultListener<SearchTagValuesResponse> partial)
             throws ApiException, InterruptedException {
         Function<TagAnswer<TagValues>, SearchTagValuesResponse> message =
                 found ->
@@ -180,7 +180,7 @@ final class TagApi {
 
     /** Values with their types. */
     SearchTagValuesV2Response valuesV2(
-            Parameters parameters, Caller caller, PartialAnswers<SearchTagValuesV2Response> partial)
+            Parameters parameters, Caller caller, PartialResultListener<SearchTagValuesV2Response> partial)
             throws ApiException, InterruptedException {
         String tag = parameters.text(TAG).orElse("");
         FieldExpression.Field field;
@@ -191,7 +191,7 @@ final class TagApi {
                     "invalid tag name " + Parameters.quoted(tag) + ": " + e.getMessage());
         }
         // The value of a trace may be on a span that the filter does not match, and in another fragment.
-        SpanFilter filter = field.origin() == Origin.TRACE ? SpanFilter.ALL : filter(parameters, caller);
+        SpanFilter filter = field.origin() == AttributeOrigin.TRACE ? SpanFilter.ALL : filter(parameters, caller);
         return values(parameters, caller, field, filter, TagApi::typed, partial);
     }
 
@@ -209,7 +209,7 @@ final class TagApi {
             FieldExpression.Field field,
             SpanFilter filter,
             Function<TagAnswer<TagValues>, M> message,
-            PartialAnswers<M> partial)
+            PartialResultListener<M> partial)
             throws ApiException, InterruptedException {
         int limit = valueLimit(parameters);
         TimeWindow window = window(parameters, caller);
@@ -280,7 +280,7 @@ final class TagApi {
         return (int) Math.min(Integer.MAX_VALUE, parameters.number("limit", 0xFFFFFFFFL, 0));
     }
 
-    private static MetadataMetrics metrics(QueryWork work) {
+    private static MetadataMetrics metrics(QueryWorkStats work) {
         return MetadataMetrics.newBuilder()
                 .setInspectedBytes(work.work().bytes())
                 .setTotalJobs(work.jobs())

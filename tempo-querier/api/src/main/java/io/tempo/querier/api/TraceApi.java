@@ -13,19 +13,19 @@ import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.api.request.ApiException;
-import io.tempo.querier.api.request.LogRecordForm;
+import io.tempo.querier.api.request.LogRecordFormat;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.QueryLimits;
 import io.tempo.querier.api.request.TraceFilter;
+import io.tempo.querier.api.response.ChunkedResponseWriter;
 import io.tempo.querier.api.response.LlmFormat;
 import io.tempo.querier.api.response.OutlineJson;
 import io.tempo.querier.api.response.OutlineProtobuf;
-import io.tempo.querier.api.response.PieceWriter;
 import io.tempo.querier.api.response.ResponseFormat;
-import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.api.response.TraceResponseWriter;
 import io.tempo.querier.frontend.TraceAnswer;
+import io.tempo.querier.frontend.TraceByIdQuery;
 import io.tempo.querier.frontend.TraceLookup;
-import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
@@ -63,10 +63,13 @@ final class TraceApi {
     /** API version 1: 404 if nothing is found, and 422 instead of a trace that is cut. */
     HttpResponse v1(ApiCall call) throws Exception {
         Caller caller = call.caller();
-        TraceQuery query = query(call.ctx().pathParam(ID), call.parameters(), caller.tenants());
-        LogRecordForm form = LogRecordForm.of(call.parameters());
+        TraceByIdQuery query = query(call.ctx().pathParam(ID), call.parameters(), caller.tenants());
+        LogRecordFormat form = LogRecordFormat.of(call.parameters());
         TraceAnswer answer =
-                form.apply(find(caller, query, SpanFilter.ALL, tooLarge(query)), query, SpanFilter.ALL);
+                form.apply(
+                        find(caller, query, SpanFilter.ALL, tooLarge(query)),
+                        query,
+                        SpanFilter.ALL);
         if (answer.tooLarge()) {
             // Clients look for how this begins.
             throw new ApiException(
@@ -85,7 +88,7 @@ final class TraceApi {
             }
             return HttpResponse.of(ResponseHeaders.of(HttpStatus.NOT_FOUND));
         }
-        return respond(call, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
+        return respond(call, query, SpanFilter.ALL, answer, TraceResponseWriter.Version.V1);
     }
 
     /** API version 2: always 200. The header and fields next to the trace report missing data. */
@@ -96,35 +99,40 @@ final class TraceApi {
         if (LlmFormat.isAskedFor(call.request().headers())) {
             return LlmFormat.response(LlmFormat.trace(v2(id, parameters, caller)));
         }
-        TraceQuery query = query(id, parameters, call.tenants());
+        TraceByIdQuery query = query(id, parameters, call.tenants());
         TraceFilter wanted = filter(parameters);
         if (wanted.keepsRelatives()) {
             return call.format().response(v2(id, parameters, caller));
         }
         TraceAnswer answer =
-                LogRecordForm.of(parameters)
-                        .apply(find(caller, query, wanted.filter(), tooLarge(query)), query, wanted.filter());
-        return respond(call, query, wanted.filter(), answer, TraceBody.Version.V2);
+                LogRecordFormat.of(parameters)
+                        .apply(
+                                find(caller, query, wanted.filter(), tooLarge(query)),
+                                query,
+                                wanted.filter());
+        return respond(call, query, wanted.filter(), answer, TraceResponseWriter.Version.V2);
     }
 
     private HttpResponse respond(
             ApiCall call,
-            TraceQuery query,
+            TraceByIdQuery query,
             SpanFilter filter,
             TraceAnswer answer,
-            TraceBody.Version version) throws ApiException {
+            TraceResponseWriter.Version version)
+            throws ApiException {
         Caller caller = call.caller();
         ResponseFormat format = call.format();
         if (answer.rest().isEmpty() && answer.trace().getSerializedSize() <= MAX_UNSTREAMED_BYTES) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            TraceBody body =
-                    new TraceBody(format, version, piece -> bytes.writeBytes(piece.array()));
+            TraceResponseWriter body =
+                    new TraceResponseWriter(
+                            format, version, piece -> bytes.writeBytes(piece.array()));
             body.add(answer.trace());
             body.finish(caller.caveats(), answer.isFiltered());
             return format.response(HttpData.wrap(bytes.toByteArray()));
         }
         long timeoutMillis = call.ctx().requestTimeoutMillis();
-        LogRecordForm form = LogRecordForm.of(call.parameters());
+        LogRecordFormat form = LogRecordFormat.of(call.parameters());
         TraceStream.Pages pages =
                 rest -> {
                     // The timeout is for a page: a large download may take as long as it moves.
@@ -134,9 +142,11 @@ final class TraceApi {
                     return form.apply(find(caller, rest, filter, tooLarge(query)), rest, filter);
                 };
         TraceStream stream = new TraceStream(query, answer, pages, caller);
-        return PieceWriter.response(
+        return ChunkedResponseWriter.response(
                 format.headers(),
-                pieces -> stream.write(new TraceBody(format, version, pieces::send), version));
+                pieces ->
+                        stream.write(
+                                new TraceResponseWriter(format, version, pieces::send), version));
     }
 
     /**
@@ -145,11 +155,11 @@ final class TraceApi {
      */
     TraceByIDResponse v2(String id, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        TraceQuery query = query(id, parameters, caller.tenants());
+        TraceByIdQuery query = query(id, parameters, caller.tenants());
         long wholeBytes = api.frontend().maxWholeTraceBytes();
         boolean isMemoryBound = query.maxBytes() == 0 || query.maxBytes() > wholeBytes;
         TraceFilter filter = filter(parameters);
-        LogRecordForm form = LogRecordForm.of(parameters);
+        LogRecordFormat form = LogRecordFormat.of(parameters);
         SpanFilter wanted = filter.keepsRelatives() ? SpanFilter.ALL : filter.filter();
         TraceAnswer answer =
                 isMemoryBound
@@ -162,8 +172,9 @@ final class TraceApi {
             isFiltered = kept.isPresent();
             trace = kept.orElse(trace);
         }
-        return TraceBody.withoutTrace(caller.caveats(), isFiltered, new TruncationMarks().find(answer.trace()))
-                .setTrace(TraceBody.trace(form.apply(trace, filter.filter(), false)))
+        return TraceResponseWriter.withoutTrace(
+                        caller.caveats(), isFiltered, new TruncationMarks().find(answer.trace()))
+                .setTrace(TraceResponseWriter.trace(form.apply(trace, filter.filter(), false)))
                 .build();
     }
 
@@ -173,7 +184,7 @@ final class TraceApi {
         return inMemory(caller, query(id, parameters, caller.tenants()), SpanFilter.ALL);
     }
 
-    private TraceAnswer inMemory(Caller caller, TraceQuery query, SpanFilter filter)
+    private TraceAnswer inMemory(Caller caller, TraceByIdQuery query, SpanFilter filter)
             throws InterruptedException {
         long wholeBytes = api.frontend().maxWholeTraceBytes();
         return find(
@@ -198,7 +209,7 @@ final class TraceApi {
      */
     HttpResponse outline(ApiCall call) throws Exception {
         Parameters parameters = call.parameters();
-        TraceQuery query = query(call.ctx().pathParam(ID), parameters, call.tenants());
+        TraceByIdQuery query = query(call.ctx().pathParam(ID), parameters, call.tenants());
         SpanFilter filter = TraceFilter.spans(parameters, api.config());
         TraceLookup.Outlined found =
                 api.frontend().outline(context(call.caller(), query), query, filter, MAX_OUTLINE);
@@ -211,9 +222,9 @@ final class TraceApi {
                 .anyMatch(TruncationMarks::isMarkerSpan)) {
             caller.report(Caveats.limited(TruncationMarks.SPANS_DISCARDED));
         }
-        List<String> missing = TraceBody.messages(caller.caveats());
+        List<String> missing = TraceResponseWriter.messages(caller.caveats());
         ResponseFormat format = call.format();
-        return PieceWriter.response(
+        return ChunkedResponseWriter.response(
                 format.headers(),
                 pieces -> {
                     switch (format) {
@@ -225,8 +236,9 @@ final class TraceApi {
 
     /** The start of a trace's oldest span in unix nanoseconds; empty if there is no such trace. */
     OptionalLong startOf(TraceId id, Caller caller) throws InterruptedException {
-        TraceQuery query =
-                new TraceQuery(id, TraceQuery.Where.WITH_PINS, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        TraceByIdQuery query =
+                new TraceByIdQuery(
+                        id, TraceByIdQuery.Where.WITH_PINS, Long.MIN_VALUE, Long.MAX_VALUE, 0);
         TraceOutline oldest =
                 api.frontend().outline(context(caller, query), query, SpanFilter.ALL, 1).outline();
         return oldest.count() == 0
@@ -234,7 +246,7 @@ final class TraceApi {
                 : OptionalLong.of(oldest.column(TraceOutline.Column.START)[0]);
     }
 
-    private static String tooLarge(TraceQuery query) {
+    private static String tooLarge(TraceByIdQuery query) {
         return "the trace exceeds the limit of "
                 + query.maxBytes()
                 + " bytes (max_bytes_per_trace): its newer spans are left out. "
@@ -246,7 +258,8 @@ final class TraceApi {
      *
      * @param ifTooLarge the message if it exceeds the size that the query allows
      */
-    private TraceAnswer find(Caller caller, TraceQuery query, SpanFilter filter, String ifTooLarge)
+    private TraceAnswer find(
+            Caller caller, TraceByIdQuery query, SpanFilter filter, String ifTooLarge)
             throws InterruptedException {
         TraceAnswer answer = api.frontend().findTrace(context(caller, query), query, filter);
         if (answer.tooLarge()) {
@@ -258,7 +271,7 @@ final class TraceApi {
         return answer;
     }
 
-    private QueryContext context(Caller caller, TraceQuery query) {
+    private QueryContext context(Caller caller, TraceByIdQuery query) {
         return api.query(caller, Operation.TRACES, query.id().toHex());
     }
 
@@ -270,14 +283,14 @@ final class TraceApi {
         }
     }
 
-    private TraceQuery query(String text, Parameters parameters, List<TenantId> tenants)
+    private TraceByIdQuery query(String text, Parameters parameters, List<TenantId> tenants)
             throws ApiException {
         TraceId id = id(text);
-        TraceQuery.Where where =
+        TraceByIdQuery.Where where =
                 switch (parameters.text("mode").orElse("all")) {
-                    case "all" -> TraceQuery.Where.WITH_PINS;
-                    case "ingesters" -> TraceQuery.Where.RECENT_ONLY;
-                    case "blocks", "external" -> TraceQuery.Where.BLOCKS_ONLY;
+                    case "all" -> TraceByIdQuery.Where.WITH_PINS;
+                    case "ingesters" -> TraceByIdQuery.Where.RECENT_ONLY;
+                    case "blocks", "external" -> TraceByIdQuery.Where.BLOCKS_ONLY;
                     default ->
                             throw ApiException.badRequest(
                                     "invalid value for mode "
@@ -285,8 +298,8 @@ final class TraceApi {
                                             + ": expected all, ingesters, blocks or external");
                 };
         long most = maxBytes(tenants);
-        if (where == TraceQuery.Where.RECENT_ONLY) {
-            return new TraceQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, most);
+        if (where == TraceByIdQuery.Where.RECENT_ONLY) {
+            return new TraceByIdQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, most);
         }
         boolean hasStart = parameters.text("start").isPresent();
         boolean hasEnd = parameters.text("end").isPresent();
@@ -296,7 +309,7 @@ final class TraceApi {
             throw ApiException.badRequest(
                     "start must be before end: got start=" + start + " end=" + end);
         }
-        return new TraceQuery(
+        return new TraceByIdQuery(
                         id,
                         where,
                         hasStart ? nanos(start) : Long.MIN_VALUE,

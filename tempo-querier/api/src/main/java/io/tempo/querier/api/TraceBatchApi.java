@@ -9,12 +9,12 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.Caveats;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.querier.api.request.ApiException;
-import io.tempo.querier.api.request.LogRecordForm;
-import io.tempo.querier.api.response.PieceWriter;
+import io.tempo.querier.api.request.LogRecordFormat;
+import io.tempo.querier.api.response.ChunkedResponseWriter;
 import io.tempo.querier.api.response.ResponseFormat;
-import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.api.response.TraceResponseWriter;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
 import io.tempo.querier.job.SpanFilter;
@@ -38,9 +38,9 @@ final class TraceBatchApi {
 
     HttpResponse batch(ApiCall call) throws Exception {
         if (call.request().method() != HttpMethod.POST) {
-            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
+            return PlainTextResponses.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
-        LogRecordForm form = LogRecordForm.of(call.parameters());
+        LogRecordFormat form = LogRecordFormat.of(call.parameters());
         TraceIds ids = ids(call.jsonBody(MAX_REQUEST_BYTES).path("traceIds"));
         QueryContext query = api.query(call.caller(), Operation.TRACES, ids.size() + " traces");
         List<TracesData> found =
@@ -55,10 +55,12 @@ final class TraceBatchApi {
         Caveats caveats = call.caller().caveats();
         TracesData.Builder all = TracesData.newBuilder();
         found.forEach(trace -> all.mergeFrom(form.apply(trace, SpanFilter.ALL, false)));
-        return PieceWriter.response(
+        return ChunkedResponseWriter.response(
                 format.headers(),
                 pieces -> {
-                    TraceBody body = new TraceBody(format, TraceBody.Version.V2, pieces::send);
+                    TraceResponseWriter body =
+                            new TraceResponseWriter(
+                                    format, TraceResponseWriter.Version.V2, pieces::send);
                     body.add(all.build());
                     body.finish(caveats, false);
                 });

@@ -7,7 +7,7 @@ import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDResponse;
@@ -39,7 +39,7 @@ final class TraceDiffApi {
 
     HttpResponse diff(ApiCall call) throws Exception {
         if (call.request().method() != HttpMethod.POST) {
-            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
+            return PlainTextResponses.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         JsonNode question = call.jsonBody(MAX_REQUEST_BYTES);
         if (!question.isObject()) {

@@ -2,9 +2,9 @@ package io.tempo.querier.api;
 
 import io.tempo.core.search.Caveats;
 import io.tempo.querier.api.response.Failure;
-import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.api.response.TraceResponseWriter;
 import io.tempo.querier.frontend.TraceAnswer;
-import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.frontend.TraceByIdQuery;
 import io.tempo.querier.frontend.context.Caller;
 
 import org.slf4j.Logger;
@@ -27,16 +27,16 @@ final class TraceStream {
 
     /** Reads a page. */
     interface Pages {
-        TraceAnswer read(TraceQuery query) throws InterruptedException;
+        TraceAnswer read(TraceByIdQuery query) throws InterruptedException;
     }
 
-    private final TraceQuery query;
+    private final TraceByIdQuery query;
     private final Pages pages;
     private final Caller caller;
     private TraceAnswer page;
 
     /** A stream that begins with the answer to a query. */
-    TraceStream(TraceQuery query, TraceAnswer first, Pages pages, Caller caller) {
+    TraceStream(TraceByIdQuery query, TraceAnswer first, Pages pages, Caller caller) {
         this.caller = caller;
         this.query = query;
         this.page = first;
@@ -44,15 +44,16 @@ final class TraceStream {
     }
 
     /** Writes all pages; blocks while the client is behind. */
-    void write(TraceBody body, TraceBody.Version version) {
+    void write(TraceResponseWriter body, TraceResponseWriter.Version version) {
         body.add(page.trace());
         boolean isFiltered = page.isFiltered();
         while (page != null && page.rest().isPresent()) {
-            TraceQuery rest = page.rest().orElseThrow();
+            TraceByIdQuery rest = page.rest().orElseThrow();
             List<String> known = caller.caveats().partial();
             page = null;
-            read(version == TraceBody.Version.V1 ? rest.withMaxBytes(0) : rest);
-            if (version == TraceBody.Version.V1 && !caller.caveats().partial().equals(known)) {
+            read(version == TraceResponseWriter.Version.V1 ? rest.withMaxBytes(0) : rest);
+            if (version == TraceResponseWriter.Version.V1
+                    && !caller.caveats().partial().equals(known)) {
                 String reason = String.join("; ", caller.caveats().partial());
                 log.warn("aborting the response for trace {}: {}", query.id().toHex(), reason);
                 throw new CompletionException(new IllegalStateException(reason));
@@ -65,7 +66,7 @@ final class TraceStream {
         body.finish(caller.caveats(), isFiltered);
     }
 
-    private void read(TraceQuery rest) {
+    private void read(TraceByIdQuery rest) {
         try {
             page = pages.read(rest);
         } catch (InterruptedException | RuntimeException e) {

@@ -12,7 +12,7 @@
  *   <li>Requests: {@code Parameters}, with {@code SearchParameters}, {@code MetricsParameters} and
  *       {@code QueryLimits}.
  *   <li>Answers: {@code ResponseFormat}, with {@code ProtoJson}, {@code LlmFormat} and {@code
- *       TraceBody}. Errors: {@code Failure}.
+ *       TraceResponseWriter}. Errors: {@code Failure}.
  *   <li>Tools for language models: {@code McpTools}. The protocol itself is in the package below,
  *       {@code mcp}.
  * </ul>

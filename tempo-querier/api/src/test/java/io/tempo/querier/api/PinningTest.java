@@ -3,13 +3,13 @@ package io.tempo.querier.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.pins.PinStore;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.querier.TestQueriers;
-import io.tempo.querier.api.pins.PinRules;
-import io.tempo.querier.api.pins.Pinning;
+import io.tempo.querier.api.pins.PinPolicy;
+import io.tempo.querier.api.pins.TracePinner;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.frontend.context.Caller;
@@ -34,7 +34,7 @@ final class PinningTest {
     private final List<String> listed = new ArrayList<>();
     private FrontendKit kit;
     private LocalWorkers workers;
-    private Pinning pinning;
+    private TracePinner pinning;
     private Optional<String> redactions = Optional.of("");
     private Runnable duringLookup = () -> {};
 
@@ -52,7 +52,7 @@ final class PinningTest {
             }
         });
         pinning =
-                new Pinning(
+                new TracePinner(
                         kit.frontend,
                         (_, _) -> {
                             duringLookup.run();
@@ -60,8 +60,9 @@ final class PinningTest {
                         },
                         Clock.systemUTC(),
                         new PinStore(objects),
-                        new PinRules(
-                                _ -> new Limits.Pins(4, 1 << 20, false), (_, _, _) -> redactions));
+                        new PinPolicy(
+                                _ -> new OverrideLimits.Pins(4, 1 << 20, false),
+                                (_, _, _) -> redactions));
     }
 
     @AfterEach

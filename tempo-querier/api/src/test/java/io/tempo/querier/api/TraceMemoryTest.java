@@ -8,7 +8,7 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.queue.LocalWorkers;
 import io.tempo.querier.job.JobRunner;
@@ -64,7 +64,7 @@ final class TraceMemoryTest {
                             kit.frontend.search(
                                     FrontendKit.query(),
                                     FrontendKit.search("{ name = \"large\" }", 10),
-                                    PartialAnswers.unwanted());
+                                    PartialResultListener.unwanted());
                     assertThat(answer.traces())
                             .extracting(TraceMatch::traceId)
                             .containsExactly(LargeTraces.id(0), new TraceId(0, 7));

@@ -10,7 +10,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.TraceByIDResponse;
@@ -199,8 +199,8 @@ final class TraceStreamTest {
         TestSpans records = new TestSpans();
         for (long parent : List.of(1L, 9L)) {
             records.begin(77, 10 + parent, parent)
-                    .name(LoggedExceptions.SPAN_NAME)
-                    .status(LoggedExceptions.STATUS, "")
+                    .name(LogRecordSpans.SPAN_NAME)
+                    .status(LogRecordSpans.STATUS, "")
                     .time(1_500, 0)
                     .event(0, "exception", Map.of("exception.type", "E" + parent))
                     .end();
@@ -233,8 +233,8 @@ final class TraceStreamTest {
         // More than one job returns at a time.
         for (int row = 0; row < 300; row++) {
             records.begin(77, 10 + row, 1)
-                    .name(LoggedExceptions.SPAN_NAME)
-                    .status(LoggedExceptions.STATUS, "")
+                    .name(LogRecordSpans.SPAN_NAME)
+                    .status(LogRecordSpans.STATUS, "")
                     .time(2_000 + row, 0)
                     .event(0, "exception", Map.of("exception.message", "x".repeat(1_000)))
                     .end();

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.EstimatedCount;
 
 import java.util.Collection;
 
@@ -16,6 +16,7 @@ public record SampleSize(int traces, long total, boolean sampled) {
     public static SampleSize of(Collection<WeightedTrace> traces) {
         double total = traces.stream().mapToDouble(WeightedTrace::weight).sum();
         boolean isSampled = Math.round(total) > traces.size();
-        return new SampleSize(traces.size(), Count.of(total, !isSampled).rounded(), isSampled);
+        return new SampleSize(
+                traces.size(), EstimatedCount.of(total, !isSampled).rounded(), isSampled);
     }
 }

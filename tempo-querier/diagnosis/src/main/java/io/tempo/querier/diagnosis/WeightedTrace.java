@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.SourceId;
@@ -48,7 +48,7 @@ public record WeightedTrace(TraceMatch trace, double weight, long key, List<Sour
     }
 
     /** Returns the outcome of the request, such as failed or handled. */
-    public Outcome outcome() {
+    public TraceOutcome outcome() {
         return trace.details().outcome();
     }
 

@@ -2,11 +2,11 @@ package io.tempo.querier.facts;
 
 import com.google.common.collect.Iterables;
 
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.calls.CallTarget;
-import io.tempo.core.calls.Calls;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.facts.BoundarySpan;
-import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.DurationBuckets;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.index.rollup.RollupCalls;
@@ -261,10 +261,10 @@ public final class CallCounts {
 
     /** Returns the share by which a duration may be wrong, if that is more than usual; else 0. */
     public double durationError() {
-        int any = Durations.BUCKETS / 2;
+        int any = DurationBuckets.BUCKETS / 2;
         double ratio =
-                (double) Durations.nanosOf(any)
-                        / (double) Durations.nanosOf(any - coarseBuckets / 2 - 1);
+                (double) DurationBuckets.nanosOf(any)
+                        / (double) DurationBuckets.nanosOf(any - coarseBuckets / 2 - 1);
         return coarseBuckets == COARSE_BUCKETS ? 0 : ratio - 1;
     }
 
@@ -328,7 +328,7 @@ public final class CallCounts {
      * Corrects the counts for calls whose caller and callee have their spans in different blocks.
      * Counted by itself, the caller's block saw a call that nobody answered, and the callee's block
      * saw no call at all. This method subtracts the unanswered call, and adds a call between the
-     * two services. It follows the rules of {@link Calls}.
+     * two services. It follows the rules of {@link CallIntrinsics}.
      *
      * @param weights by the key of a source, how many stored spans each of its joined spans stands
      *     for; 0 if its spans were not counted
@@ -596,7 +596,7 @@ public final class CallCounts {
             for (int i = 0; i < one.getBucketsCount(); i++) {
                 durations.add(
                         FactQueryCodec.index(
-                                one.getBuckets(i), Durations.BUCKETS, "duration bucket"),
+                                one.getBuckets(i), DurationBuckets.BUCKETS, "duration bucket"),
                         one.getCounts(i));
             }
         }

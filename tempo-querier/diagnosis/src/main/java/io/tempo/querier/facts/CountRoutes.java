@@ -1,7 +1,7 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.facts.RouteCounter;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
@@ -27,7 +27,7 @@ public record CountRoutes(SelectedTraces selectedTraces, int stepSeconds) implem
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SeriesList routes = answer.routes(stepSeconds);
+        RouteSeriesAccumulator routes = answer.routes(stepSeconds);
         if (selectedTraces.filter().isEmpty()) {
             source.addRoutes(routes);
             return;

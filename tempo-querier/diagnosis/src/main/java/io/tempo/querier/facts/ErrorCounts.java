@@ -5,12 +5,12 @@ import com.google.common.collect.Multimaps;
 
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.SampleExtrapolation;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.search.TraceOrder;
@@ -63,7 +63,7 @@ public final class ErrorCounts {
     private static final int ENOUGH_SAMPLED = 30;
 
     private final Map<Key, ErrorTally> tallies = new HashMap<>();
-    private final Map<Outcome, Count> totals = new EnumMap<>(Outcome.class);
+    private final Map<TraceOutcome, EstimatedCount> totals = new EnumMap<>(TraceOutcome.class);
 
     /**
      * For each error key, how often a call with that error only passed on an error of its callee.
@@ -80,7 +80,7 @@ public final class ErrorCounts {
     private final Set<ErrorKey> repeated = new HashSet<>();
 
     private final long maxBytes;
-    private FoldedErrors folded = new FoldedErrors();
+    private MergedRareErrors folded = new MergedRareErrors();
     private long tallyBytes;
 
     /** The greatest harm of an error that was evicted; 0 until the budget is first used up. */
@@ -133,7 +133,7 @@ public final class ErrorCounts {
             allLackCallees &= lacksCallee;
             double weight = stored * error.adjustedCount();
             boolean failed =
-                    error.has(ErrorAnalysis.Trait.CAUSE) && trace.outcome() == Outcome.FAILED;
+                    error.has(ErrorAnalysis.Trait.CAUSE) && trace.outcome() == TraceOutcome.FAILED;
             Key own = new Key(key, lacksCallee);
             Key admitted = admit(own, harmOf(weight, failed ? weight : 0));
             ErrorTally tally = tally(admitted, error.type().fields());
@@ -178,7 +178,10 @@ public final class ErrorCounts {
     private double addToTotals(CountedTrace trace, ErrorFact first, double stored) {
         double weight = stored * first.adjustedCount();
         traces++;
-        totals.merge(trace.outcome(), Count.of(weight, weight == 1 && trace.isSure()), Count::plus);
+        totals.merge(
+                trace.outcome(),
+                EstimatedCount.of(weight, weight == 1 && trace.isSure()),
+                EstimatedCount::plus);
         return weight;
     }
 
@@ -209,7 +212,7 @@ public final class ErrorCounts {
     }
 
     private static double harmOf(ErrorTally tally) {
-        return harmOf(tally.requests().value(), tally.requests(Outcome.FAILED).value());
+        return harmOf(tally.requests().value(), tally.requests(TraceOutcome.FAILED).value());
     }
 
     private static double harmOf(double requests, double failed) {
@@ -252,7 +255,7 @@ public final class ErrorCounts {
         return tally;
     }
 
-    private void add(Key key, ErrorTally more, Expansion expansion, boolean withDetails) {
+    private void add(Key key, ErrorTally more, SampleExtrapolation expansion, boolean withDetails) {
         ErrorTally tally = tally(key, more.fields());
         tallyBytes -= tally.memoryBytes();
         tally.add(more, expansion, withDetails || tally.examples().isEmpty());
@@ -307,7 +310,8 @@ public final class ErrorCounts {
                 .forEach((target, keys) -> {
                     if (keys.size() >= least || tallies.containsKey(target)) {
                         folded.add(target.error);
-                        keys.forEach(key -> add(target, rest.remove(key), Expansion.NONE, false));
+                        keys.forEach(key ->
+                                add(target, rest.remove(key), SampleExtrapolation.NONE, false));
                         ErrorTally sum = tallies.get(target);
                         tallyBytes -= sum.memoryBytes();
                         sum.trim();
@@ -323,19 +327,19 @@ public final class ErrorCounts {
 
     /** Adds the errors of other traces. */
     public void add(ErrorCounts other) {
-        add(other, Expansion.NONE);
+        add(other, SampleExtrapolation.NONE);
     }
 
     /** Adds the scaled errors of a sampled block. */
-    public void add(ErrorCounts other, Expansion expansion) {
+    public void add(ErrorCounts other, SampleExtrapolation expansion) {
         double weight = expansion.weight();
         other.tallies.forEach((key, more) -> {
             Key admitted = admit(key, weight * harmOf(more));
             add(admitted, more, expansion, admitted.equals(key));
             shrinkIfFull();
         });
-        other.totals.forEach(
-                (outcome, count) -> totals.merge(outcome, count.times(weight), Count::plus));
+        other.totals.forEach((outcome, count) ->
+                totals.merge(outcome, count.times(weight), EstimatedCount::plus));
         other.passedOn.forEach((key, count) -> addTo(passedOn, key, weight * count));
         other.withoutCallees.forEach((key, count) -> addTo(withoutCallees, key, weight * count));
         other.repeated.forEach(this::addRepeated);
@@ -382,7 +386,7 @@ public final class ErrorCounts {
                 lumped.add(error.error() == 0 ? error.service() : error.error());
             }
         }
-        Map<Outcome, Double> before = sumsByOutcome();
+        Map<TraceOutcome, Double> before = sumsByOutcome();
         tallies.forEach((key, tally) -> {
             CountKey error = CountKey.of(key.error);
             CountHistogram sampled = inSample.tallies().get(error);
@@ -393,16 +397,16 @@ public final class ErrorCounts {
                 tally.calibrate((double) all.count() / (double) sampled.count(), all);
             }
         });
-        Map<Outcome, Double> after = sumsByOutcome();
+        Map<TraceOutcome, Double> after = sumsByOutcome();
         totals.replaceAll((outcome, count) ->
                 before.get(outcome) == 0
                         ? count
                         : count.times(after.get(outcome) / before.get(outcome)));
     }
 
-    private Map<Outcome, Double> sumsByOutcome() {
+    private Map<TraceOutcome, Double> sumsByOutcome() {
         return Maps.toMap(
-                EnumSet.allOf(Outcome.class),
+                EnumSet.allOf(TraceOutcome.class),
                 outcome ->
                         tallies.values().stream()
                                 .mapToDouble(one -> one.requests(outcome).value())
@@ -418,11 +422,11 @@ public final class ErrorCounts {
      * Returns the number of requests with errors whose outcome is one of the wanted ones. The
      * result is marked as an estimate if the count of any outcome is one.
      */
-    public Count requests(Predicate<Outcome> wanted) {
-        Count sum =
+    public EstimatedCount requests(Predicate<TraceOutcome> wanted) {
+        EstimatedCount sum =
                 Maps.filterKeys(totals, wanted::test).values().stream()
-                        .reduce(Count.NONE, Count::plus);
-        return totals.values().stream().anyMatch(Count::isEstimate) ? sum.marked() : sum;
+                        .reduce(EstimatedCount.NONE, EstimatedCount::plus);
+        return totals.values().stream().anyMatch(EstimatedCount::isEstimate) ? sum.marked() : sum;
     }
 
     /** Returns whether all errors lie in a range of time steps. */
@@ -456,7 +460,8 @@ public final class ErrorCounts {
 
     /** Returns whether some counted traces represent more than one request, because of sampling. */
     public boolean isWeighted() {
-        return totals.values().stream().mapToDouble(Count::value).sum() > (double) traces + 0.5;
+        return totals.values().stream().mapToDouble(EstimatedCount::value).sum()
+                > (double) traces + 0.5;
     }
 
     /** Returns whether the errors exceeded the memory budget, so that some were folded. */
@@ -484,7 +489,7 @@ public final class ErrorCounts {
     public RowsMessages.Errors toMessage() {
         RowsMessages.Errors.Builder message =
                 RowsMessages.Errors.newBuilder()
-                        .addAllTotals(Count.toMessages(totals))
+                        .addAllTotals(EstimatedCount.toMessages(totals))
                         .setTraces(traces)
                         .setIsCut(isCut())
                         .setFolded(folded.toBytes());
@@ -520,14 +525,14 @@ public final class ErrorCounts {
                     new Key(keyOf(entry.getKey()), entry.getLacksCallee()),
                     ErrorTally.of(entry.getTally()));
         }
-        counts.totals.putAll(Count.of(message.getTotalsList()));
+        counts.totals.putAll(EstimatedCount.of(message.getTotalsList()));
         message.getPassedOnList()
                 .forEach(one -> counts.passedOn.put(keyOf(one.getKey()), one.getWeight()));
         message.getWithoutCalleesList()
                 .forEach(one -> counts.withoutCallees.put(keyOf(one.getKey()), one.getWeight()));
         message.getWithSeveralMessagesList().forEach(key -> counts.repeated.add(keyOf(key)));
         counts.traces = message.getTraces();
-        counts.folded = FoldedErrors.of(message.getFolded());
+        counts.folded = MergedRareErrors.of(message.getFolded());
         counts.tallyBytes =
                 counts.tallies.values().stream().mapToLong(ErrorTally::memoryBytes).sum();
         return counts;

@@ -1,9 +1,9 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.cause.ErrorAnalysis;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
-import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.SampleExtrapolation;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.jobs.RowsMessages;
@@ -78,7 +78,7 @@ public final class ErrorTally {
             boolean failed) {}
 
     private final TraceCause fields;
-    private final Map<Outcome, Count> outcomes = new EnumMap<>(Outcome.class);
+    private final Map<TraceOutcome, EstimatedCount> outcomes = new EnumMap<>(TraceOutcome.class);
     private final Map<Field, ValueCounts> values = new EnumMap<>(Field.class);
 
     private StepSums steps = new StepSums();
@@ -117,7 +117,10 @@ public final class ErrorTally {
      */
     void add(CountedTrace trace, ErrorFact error, double stored, boolean isExact, int step) {
         double weight = stored * error.adjustedCount();
-        outcomes.merge(effectOf(error, trace.outcome()), Count.of(weight, isExact), Count::plus);
+        outcomes.merge(
+                effectOf(error, trace.outcome()),
+                EstimatedCount.of(weight, isExact),
+                EstimatedCount::plus);
         steps.add(step, weight, stored);
         if (error.has(ErrorAnalysis.Trait.LACKS_CALLEE) && trace.isComplete()) {
             addComplete((int) (error.endMillis() / 1000 / RECENT_STEP_SECONDS), weight, stored);
@@ -134,7 +137,7 @@ public final class ErrorTally {
         SpanDimensions root = name != null ? name : trace.top();
         TraceCause own = error.type().fields();
         values.get(Field.MESSAGE).add(List.of(error.message()), weight);
-        boolean failed = effectOf(error, trace.outcome()) == Outcome.FAILED;
+        boolean failed = effectOf(error, trace.outcome()) == TraceOutcome.FAILED;
         values.get(Field.ROOT)
                 .add(
                         failed
@@ -163,13 +166,15 @@ public final class ErrorTally {
      * Returns the effect of one error on its request. Only the cause gets the blame for a failed
      * request; the other errors count as handled or undecided.
      */
-    private static Outcome effectOf(ErrorFact error, Outcome outcome) {
+    private static TraceOutcome effectOf(ErrorFact error, TraceOutcome outcome) {
         if (error.has(ErrorAnalysis.Trait.CAUSE)
-                || outcome == Outcome.UNDECIDED
-                || outcome == Outcome.BACKGROUND) {
+                || outcome == TraceOutcome.UNDECIDED
+                || outcome == TraceOutcome.BACKGROUND) {
             return outcome;
         }
-        return error.has(ErrorAnalysis.Trait.UNCERTAIN) ? Outcome.UNDECIDED : Outcome.HANDLED;
+        return error.has(ErrorAnalysis.Trait.UNCERTAIN)
+                ? TraceOutcome.UNDECIDED
+                : TraceOutcome.HANDLED;
     }
 
     private void addComplete(int step, double requests, double stored) {
@@ -222,17 +227,17 @@ public final class ErrorTally {
 
     /** Adds the errors of other traces. */
     public void add(ErrorTally other) {
-        add(other, Expansion.NONE, true);
+        add(other, SampleExtrapolation.NONE, true);
     }
 
     /**
      * Adds errors that are scaled if their block is sampled, with their values and examples or
      * without.
      */
-    void add(ErrorTally other, Expansion expansion, boolean withDetails) {
+    void add(ErrorTally other, SampleExtrapolation expansion, boolean withDetails) {
         double weight = expansion.weight();
-        other.outcomes.forEach(
-                (outcome, count) -> outcomes.merge(outcome, count.times(weight), Count::plus));
+        other.outcomes.forEach((outcome, count) ->
+                outcomes.merge(outcome, count.times(weight), EstimatedCount::plus));
         other.steps.forEach((sampled, requests, stored) ->
                 expansion.expand(
                         sampled, (step, own) -> steps.add(step, own * requests, own * stored)));
@@ -268,16 +273,16 @@ public final class ErrorTally {
     }
 
     /** Returns the number of requests that have this error, whatever their outcome. */
-    public Count requests() {
-        return outcomes.values().stream().reduce(Count.NONE, Count::plus);
+    public EstimatedCount requests() {
+        return outcomes.values().stream().reduce(EstimatedCount.NONE, EstimatedCount::plus);
     }
 
     /**
      * Returns the number of requests on which this error had the given effect, such as failing
      * them.
      */
-    public Count requests(Outcome effect) {
-        return outcomes.getOrDefault(effect, Count.NONE);
+    public EstimatedCount requests(TraceOutcome effect) {
+        return outcomes.getOrDefault(effect, EstimatedCount.NONE);
     }
 
     /**
@@ -363,7 +368,7 @@ public final class ErrorTally {
         RowsMessages.Tally.Builder message =
                 RowsMessages.Tally.newBuilder()
                         .setFields(fields)
-                        .addAllOutcomes(Count.toMessages(outcomes))
+                        .addAllOutcomes(EstimatedCount.toMessages(outcomes))
                         .addAllSteps(toMessages(steps))
                         .addAllComplete(toMessages(complete))
                         .setTraces(traces)
@@ -397,7 +402,7 @@ public final class ErrorTally {
 
     static ErrorTally of(RowsMessages.Tally message) {
         ErrorTally tally = new ErrorTally(message.getFields());
-        tally.outcomes.putAll(Count.of(message.getOutcomesList()));
+        tally.outcomes.putAll(EstimatedCount.of(message.getOutcomesList()));
         Field[] fields = Field.values();
         for (int field = 0; field < Math.min(fields.length, message.getValuesCount()); field++) {
             tally.values.put(fields[field], ValueCounts.of(message.getValues(field)));

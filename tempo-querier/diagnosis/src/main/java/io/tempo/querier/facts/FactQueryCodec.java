@@ -6,7 +6,7 @@ import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.jobs.RowsMessages;
@@ -219,10 +219,10 @@ public final class FactQueryCodec {
 
     private static ListSlowRequests query(RowsMessages.ListSlowRequestsQuery message)
             throws IOException {
-        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        Map<RouteSeriesKey, Integer> buckets = new HashMap<>();
         for (var slow : message.getSlowBucketsList()) {
             buckets.put(
-                    SeriesKey.read(new PageInput(slow.getSeries().asReadOnlyByteBuffer())),
+                    RouteSeriesKey.read(new PageInput(slow.getSeries().asReadOnlyByteBuffer())),
                     index(slow.getBucket(), RouteSeries.BUCKETS + 1, "duration bucket"));
         }
         return new ListSlowRequests(selectedTraces(message.getSelection()), buckets);

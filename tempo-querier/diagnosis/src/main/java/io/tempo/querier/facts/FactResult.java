@@ -4,7 +4,7 @@ import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.PackedColumns;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TraceFacts;
 
@@ -66,17 +66,18 @@ public record FactResult(
         final SpanFacts.Builder spans = new SpanFacts.Builder();
         final PackedColumns.Builder list = new PackedColumns.Builder(LIST_COLUMNS);
         private CountTable countTable = new CountTable(CountSpec.ofAllTimes());
-        private SeriesList routes = new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
+        private RouteSeriesAccumulator routes =
+                new RouteSeriesAccumulator(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
 
         /**
          * Returns the list to which the job adds the time series of routes. Every call must pass
          * the same step.
          */
-        SeriesList routes(int stepSeconds) {
+        RouteSeriesAccumulator routes(int stepSeconds) {
             routes =
                     routes.stepSeconds() == stepSeconds
                             ? routes
-                            : new SeriesList(stepSeconds, RouteSeries.MAX_CELLS);
+                            : new RouteSeriesAccumulator(stepSeconds, RouteSeries.MAX_CELLS);
             return routes;
         }
 

@@ -1,13 +1,13 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.DurationBuckets;
 
 import java.util.Arrays;
 
 /**
- * A histogram over the buckets of {@link Durations}. It starts as a short list of values, because a
- * large system has tens of thousands of rare calls with a histogram each. It switches to an array
- * of counts when the list grows long. Not thread-safe.
+ * A histogram over the buckets of {@link DurationBuckets}. It starts as a short list of values,
+ * because a large system has tens of thousands of rare calls with a histogram each. It switches to
+ * an array of counts when the list grows long. Not thread-safe.
  */
 public final class Histogram {
     private static final int MAX_LISTED = 1024;
@@ -105,7 +105,7 @@ public final class Histogram {
         if (counts == null && size * width <= FEW) {
             return;
         }
-        long[] merged = new long[Durations.BUCKETS / width + 1];
+        long[] merged = new long[DurationBuckets.BUCKETS / width + 1];
         forEach((bucket, count) -> merged[bucket / width] += count);
         listed = new long[2];
         counts = null;
@@ -113,7 +113,9 @@ public final class Histogram {
         total = 0;
         for (int i = 0; i < merged.length; i++) {
             if (merged[i] != 0) {
-                add(i == 0 ? 0 : Math.min(Durations.BUCKETS - 1, i * width + width / 2), merged[i]);
+                add(
+                        i == 0 ? 0 : Math.min(DurationBuckets.BUCKETS - 1, i * width + width / 2),
+                        merged[i]);
             }
         }
     }

@@ -2,9 +2,9 @@ package io.tempo.querier.facts;
 
 import io.tempo.core.facts.RouteCounter;
 import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.facts.RouteWalk;
 import io.tempo.core.facts.RowGroupFacts;
-import io.tempo.core.facts.SeriesKey;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.querier.facts.scan.FactSource;
@@ -28,7 +28,8 @@ import java.util.stream.Collectors;
  *     duration bucket} that counts as slow. Each key of this map stands for the series of all
  *     versions of its service, and of all sampling weights
  */
-public record ListSlowRequests(SelectedTraces selectedTraces, Map<SeriesKey, Integer> slowBuckets)
+public record ListSlowRequests(
+        SelectedTraces selectedTraces, Map<RouteSeriesKey, Integer> slowBuckets)
         implements FactQuery {
 
     /** The column with the Unix second at which the slow request is counted. */
@@ -75,7 +76,9 @@ public record ListSlowRequests(SelectedTraces selectedTraces, Map<SeriesKey, Int
         private final Boolean[] isSuspect;
 
         private final Set<String> services =
-                slowBuckets.keySet().stream().map(SeriesKey::service).collect(Collectors.toSet());
+                slowBuckets.keySet().stream()
+                        .map(RouteSeriesKey::service)
+                        .collect(Collectors.toSet());
 
         // The slowest request of the current trace.
         private long second;

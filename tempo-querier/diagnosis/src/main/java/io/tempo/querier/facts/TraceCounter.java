@@ -1,6 +1,6 @@
 package io.tempo.querier.facts;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
@@ -8,7 +8,7 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.TraceFacts;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.querier.facts.scan.CountedTrace;
 
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import java.util.List;
  * asks for. Not thread-safe.
  */
 final class TraceCounter {
-    private static final int OUTCOMES = Outcome.values().length;
+    private static final int OUTCOMES = TraceOutcome.values().length;
 
     private final CountTable countTable;
     private final CountSpec spec;
@@ -64,7 +64,7 @@ final class TraceCounter {
 
     /** Counts one trace {@code weight} times, to make up for traces that are not read. */
     void add(CountedTrace trace, double weight) {
-        Checkpoint.pass(256);
+        CancellationPoint.pass(256);
         TraceFacts facts = trace.facts();
         int row = trace.row();
         if (facts.isOnlyLogged(row)) {
@@ -76,7 +76,8 @@ final class TraceCounter {
                 traceWeight = weight;
                 traces =
                         countTable.tally(
-                                CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, weight));
+                                CountKey.of(
+                                        CountKey.Kind.TRACE, TraceOutcome.NO_ERRORS, 0, weight));
             }
             traces.add(spec, facts.countedSecond(row), 0, 1);
             strata.add(StratumSizes.stratumOf(trace, own), weight, trace.spanCount());
@@ -99,7 +100,7 @@ final class TraceCounter {
         }
         int variant =
                 (top.isRoot() ? 0 : CountKey.ROOTLESS) + (trace.isSure() ? 0 : CountKey.UNSURE);
-        Outcome outcome = trace.outcome();
+        TraceOutcome outcome = trace.outcome();
         int slot = variant * OUTCOMES + outcome.ordinal();
         if (requests[slot] == null) {
             requests[slot] =

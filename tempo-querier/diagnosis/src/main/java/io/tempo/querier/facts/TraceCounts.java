@@ -3,7 +3,7 @@ package io.tempo.querier.facts;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.SampleExtrapolation;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.traceql.SpanKind;
@@ -85,8 +85,8 @@ public final class TraceCounts implements JoinResult {
         errors.add(
                 ofWholeTraces.errors(),
                 counted.equals(own)
-                        ? Expansion.NONE
-                        : new Expansion(
+                        ? SampleExtrapolation.NONE
+                        : new SampleExtrapolation(
                                 1,
                                 Map.of(),
                                 step -> (int) own.stepOf(counted.startSecond() + step)));
@@ -94,7 +94,7 @@ public final class TraceCounts implements JoinResult {
     }
 
     /** Adds the result of a {@link CountTraces} job, scaled if its block represents others. */
-    public void add(FactResult ofWholeTraces, Expansion expansion) {
+    public void add(FactResult ofWholeTraces, SampleExtrapolation expansion) {
         if (expansion.isNone()) {
             add(ofWholeTraces);
             return;
@@ -112,7 +112,7 @@ public final class TraceCounts implements JoinResult {
     }
 
     /** Adds the scaled counts of a sampled block. */
-    public void add(TraceCounts ofBlock, Expansion expansion) {
+    public void add(TraceCounts ofBlock, SampleExtrapolation expansion) {
         countTable.add(ofBlock.countTable, expansion);
         errors.add(ofBlock.errors, expansion);
         addUnscaled(ofBlock);

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import static io.tempo.querier.diagnosis.LongRangeKit.END;
 import static io.tempo.querier.diagnosis.LongRangeKit.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

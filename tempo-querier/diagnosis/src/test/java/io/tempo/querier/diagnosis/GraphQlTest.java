@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 
 import org.junit.jupiter.api.Test;
@@ -148,7 +148,7 @@ class GraphQlTest {
 
     private List<String> failedRequests() throws Exception {
         DiagnosisFilter all = DiagnosisFilter.of("", START, START + 100);
-        return source.ask(traces -> ErrorGroups.report(traces, all, 10)).groups().stream()
+        return source.ask(traces -> ErrorReportBuilder.report(traces, all, 10)).groups().stream()
                 .flatMap(group -> group.roots().stream())
                 .map(ErrorReport.Root::operation)
                 .toList();
@@ -166,7 +166,7 @@ class GraphQlTest {
         return source.ask(
                         Instant.ofEpochSecond(end),
                         traces ->
-                                Incidents.find(
+                                IncidentFinder.find(
                                         traces, DiagnosisFilter.of("", START, end - 1), Set.of()))
                 .incidents();
     }

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import static io.tempo.querier.frontend.IndexKit.TENANT;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
@@ -27,15 +27,15 @@ import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
-import io.tempo.querier.diagnosis.map.MapBuilder;
-import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
@@ -54,13 +54,13 @@ import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.Subqueries;
-import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.frontend.TraceByIdQuery;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PatientControl;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
@@ -232,7 +232,7 @@ final class HashRangesTest {
         @Override
         public JobResult run(Job job, JobControl control) {
             try {
-                return new PartitionReader(
+                return new PartitionJobRunner(
                                 this, 1, false, FrontendKit.CLOCK, scans, new SimpleMeterRegistry())
                         .run(job, control)
                         .result();
@@ -269,15 +269,15 @@ final class HashRangesTest {
         DiagnosisSession session =
                 new DiagnosisSession(queries, Instant.ofEpochSecond(START + 7200), limits, false);
         DiagnosisFilter all = DiagnosisFilter.of(filter, START, START + SECONDS);
-        answers.put("requests " + filter, Requests.count(session, all, 100));
-        ErrorReport errors = ErrorGroups.report(session, all, 100);
+        answers.put("requests " + filter, RequestCounter.count(session, all, 100));
+        ErrorReport errors = ErrorReportBuilder.report(session, all, 100);
         answers.put("errors " + filter, errors);
         // Only its sample of the other traces depends on the blocks.
         ErrorImpact impact =
-                ErrorGroups.impact(session, all, 100, errors.groups().getFirst().id())
+                ErrorReportBuilder.impact(session, all, 100, errors.groups().getFirst().id())
                         .orElseThrow();
         answers.put("impact " + filter, List.of(impact.group(), impact.sample(), impact.fields()));
-        MapBuilder map = new MapBuilder(session, all);
+        ServiceMapBuilder map = new ServiceMapBuilder(session, all);
         map.addCalls(session.now());
         answers.put("map " + filter, map.build());
         answers.put(
@@ -290,10 +290,11 @@ final class HashRangesTest {
         DiagnosisFilter current = all.during(START + 1800, START + 2700);
         DiagnosisFilter baseline = all.during(START + 600, START + 1799);
         assertThat(
-                        Changes.within(FilteredTraces.of(session, all, SECONDS), current, baseline)
+                        ChangeAnalyzer.within(
+                                        FilteredTraces.of(session, all, SECONDS), current, baseline)
                                 .quickReport())
                 .as("parts of one join")
-                .isEqualTo(Changes.between(session, current, baseline).quickReport());
+                .isEqualTo(ChangeAnalyzer.between(session, current, baseline).quickReport());
         assertThat(session.unreadable()).isEmpty();
         return answers;
     }
@@ -323,7 +324,8 @@ final class HashRangesTest {
     }
 
     private static Object spansOf(IndexKit.Server server, TraceId id) throws InterruptedException {
-        TraceQuery query = new TraceQuery(id, TraceQuery.Where.EVERYWHERE, 0, Long.MAX_VALUE, 0);
+        TraceByIdQuery query =
+                new TraceByIdQuery(id, TraceByIdQuery.Where.EVERYWHERE, 0, Long.MAX_VALUE, 0);
         return server
                 .frontend
                 .withSubqueries(FrontendKit.query(), queries -> queries.trace(query))
@@ -390,7 +392,7 @@ final class HashRangesTest {
         assertThat(
                         jobs.stream()
                                 .mapToInt(job ->
-                                        job.scope() instanceof Scope.Places some
+                                        job.scope() instanceof JobScope.Places some
                                                 ? some.blocks().size()
                                                 : 0)
                                 .sum())
@@ -451,7 +453,8 @@ final class HashRangesTest {
                     .isGreaterThan(charges(manySpans(), 1000, 2400, 0) * 0.8);
             assertThat(searches())
                     .singleElement()
-                    .satisfies(job -> assertThat(((Scope.Shares) job.scope()).shares()).hasSize(2));
+                    .satisfies(
+                            job -> assertThat(((JobScope.Shares) job.scope()).shares()).hasSize(2));
             assertThat(jobs)
                     .as("no job has a Bloom filter")
                     .noneMatch(job ->
@@ -475,7 +478,7 @@ final class HashRangesTest {
             server.frontend.withSubqueries(
                     FrontendKit.query(),
                     queries ->
-                            Changes.between(
+                            ChangeAnalyzer.between(
                                             new DiagnosisSession(
                                                     queries, Instant.EPOCH, budget, false),
                                             all.during(START + 1800, START + SECONDS),

@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.plan.TestBudgets;
 
@@ -59,7 +59,7 @@ class LargeRangeTest {
 
     @Test
     void withoutAFilterAnErrorThatHappenedOnceIsStillListed() throws Exception {
-        ErrorReport errors = sampled().ask(traces -> ErrorGroups.report(traces, ALL, 10));
+        ErrorReport errors = sampled().ask(traces -> ErrorReportBuilder.report(traces, ALL, 10));
 
         assertThat(errors.groups())
                 .extracting(ErrorReport.Group::message, ErrorReport.Group::failed)
@@ -97,7 +97,7 @@ class LargeRangeTest {
 
     @Test
     void filteredCountsAreMarkedAsEstimatesAndClose() throws Exception {
-        RequestReport requests = sampled().ask(traces -> Requests.count(traces, GOLD, 10));
+        RequestReport requests = sampled().ask(traces -> RequestCounter.count(traces, GOLD, 10));
 
         assertThat(requests.estimated()).contains("requests", "failedRequests");
         assertThat(requests.requests()).isCloseTo(8000, withinPercentage(10));
@@ -115,9 +115,9 @@ class LargeRangeTest {
     void aZeroThatMayBeWrongIsMarked() throws Exception {
         DiagnosisFilter free = ALL.withQuery("{ span.plan = `free` }");
 
-        assertThat(sampled().ask(traces -> Requests.count(traces, free, 10)).estimated())
+        assertThat(sampled().ask(traces -> RequestCounter.count(traces, free, 10)).estimated())
                 .contains("failedRequests");
-        assertThat(sampled().ask(traces -> ErrorGroups.report(traces, free, 10)).estimated())
+        assertThat(sampled().ask(traces -> ErrorReportBuilder.report(traces, free, 10)).estimated())
                 .isTrue();
     }
 
@@ -127,7 +127,7 @@ class LargeRangeTest {
 
         RequestReport requests =
                 SOURCE.within(TestBudgets.of(Long.MAX_VALUE, 500, 2_000))
-                        .ask(traces -> Requests.count(traces, related, 10));
+                        .ask(traces -> RequestCounter.count(traces, related, 10));
 
         assertThat(requests.estimated()).contains("requests");
         assertThat(requests.requests()).isCloseTo(8000, withinPercentage(10));

@@ -11,13 +11,13 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status.StatusCode;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.facts.plan.TestBudgets;
 
 import org.junit.jupiter.api.Test;
@@ -90,7 +90,7 @@ class LoggedExceptionsTest {
             assertThat(source.count(group.query())).as(group.query()).isEqualTo(REQUESTS);
             assertThat(source.count("{ trace:outcome = \"" + expected.split(" ", 2)[1] + "\" }"))
                     .isEqualTo(REQUESTS);
-            assertThat(source.ask(traces -> Requests.count(traces, ALL, 10)).requests())
+            assertThat(source.ask(traces -> RequestCounter.count(traces, ALL, 10)).requests())
                     .isEqualTo(REQUESTS);
         }
     }
@@ -121,7 +121,7 @@ class LoggedExceptionsTest {
                 List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
             SpanSource source = new SpanSource().add(1000, REQUESTS, root).inBlocks(blocks);
 
-            assertThat(source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups())
+            assertThat(source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10)).groups())
                     .extracting(ErrorReport.Group::message)
                     .containsExactly("no stock is left");
         }
@@ -139,7 +139,9 @@ class LoggedExceptionsTest {
                     List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
                 SpanSource source = new SpanSource().add(1000, REQUESTS, root).inBlocks(blocks);
 
-                assertThat(source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups())
+                assertThat(
+                                source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10))
+                                        .groups())
                         .extracting(ErrorReport.Group::message)
                         .containsExactly("HTTP 503 from bank");
             }
@@ -149,7 +151,7 @@ class LoggedExceptionsTest {
     private static ErrorReport.Group onlyGroup(SpanSource source, String expected)
             throws Exception {
         List<ErrorReport.Group> groups =
-                source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups();
+                source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10)).groups();
         assertThat(groups).hasSize(1);
         ErrorReport.Group group = groups.getFirst();
         assertThat(group.exceptionType()).isEqualTo(expected.split(" ", 2)[0]);
@@ -171,15 +173,15 @@ class LoggedExceptionsTest {
                             .add(1000, 5, lost)
                             .inBlocks(blocks);
 
-            assertThat(source.ask(traces -> Requests.count(traces, ALL, 10)).requests())
+            assertThat(source.ask(traces -> RequestCounter.count(traces, ALL, 10)).requests())
                     .isEqualTo(3);
-            assertThat(source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups())
+            assertThat(source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10)).groups())
                     .extracting(ErrorReport.Group::exceptionType)
                     .containsExactly("State");
             assertThat(source.map(ALL).edges()).isEmpty();
             assertThat(source.map(ALL).nodes()).hasSize(1);
             assertThat(source.ask(traces -> SpanSource.changes(traces, ALL, ALL, false)).toString())
-                    .doesNotContain(LoggedExceptions.SPAN_NAME);
+                    .doesNotContain(LogRecordSpans.SPAN_NAME);
         }
     }
 
@@ -204,7 +206,7 @@ class LoggedExceptionsTest {
                 }
                 List<IncidentReport.Incident> incidents =
                         source.ask(traces ->
-                                        Incidents.find(
+                                        IncidentFinder.find(
                                                 traces,
                                                 DiagnosisFilter.of("", 1200, 2699),
                                                 Set.of()))
@@ -243,7 +245,7 @@ class LoggedExceptionsTest {
         }
 
         List<ErrorReport.Group> groups =
-                source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups();
+                source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10)).groups();
 
         assertThat(groups).hasSize(4);
         for (ErrorReport.Group group : groups) {
@@ -251,7 +253,8 @@ class LoggedExceptionsTest {
             assertThat(group.message()).startsWith("the ");
             assertThat(source.count(group.query())).as(group.query()).isEqualTo(3);
             assertThat(
-                            source.ask(traces -> ErrorGroups.impact(traces, ALL, 10, group.id()))
+                            source.ask(traces ->
+                                            ErrorReportBuilder.impact(traces, ALL, 10, group.id()))
                                     .orElseThrow()
                                     .stackTraces())
                     .singleElement()
@@ -261,7 +264,7 @@ class LoggedExceptionsTest {
 
     private static long apart(ResourceSpans spans) {
         String name = spans.getScopeSpans(0).getSpans(0).getName();
-        return name.equals(LoggedExceptions.SPAN_NAME) ? 1 : 0;
+        return name.equals(LogRecordSpans.SPAN_NAME) ? 1 : 0;
     }
 
     private static Call failed(String service, Call... children) {
@@ -280,7 +283,7 @@ class LoggedExceptionsTest {
                 .with(span ->
                         span.getEventsBuilder(0)
                                 .addAttributesBuilder()
-                                .setKey(LoggedExceptions.SEVERITY)
+                                .setKey(LogRecordSpans.SEVERITY)
                                 .getValueBuilder()
                                 .setIntValue(13));
     }
@@ -288,7 +291,7 @@ class LoggedExceptionsTest {
     private static Call logged(String type, String message) {
         return new Call(
                 "web",
-                LoggedExceptions.SPAN_NAME,
+                LogRecordSpans.SPAN_NAME,
                 SpanKind.SPAN_KIND_INTERNAL,
                 0.001,
                 "",

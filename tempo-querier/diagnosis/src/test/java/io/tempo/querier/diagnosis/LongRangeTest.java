@@ -19,17 +19,17 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.SpanSource.Question;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentKind;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.requests.SamplingReport;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FactQuery;
@@ -69,27 +69,28 @@ class LongRangeTest {
     }
 
     private static Question<RequestReport> requests(DiagnosisFilter filter) {
-        return session -> Requests.count(session, filter, STEP);
+        return session -> RequestCounter.count(session, filter, STEP);
     }
 
     private static Question<ErrorReport> errors(DiagnosisFilter filter) {
-        return session -> ErrorGroups.report(session, filter, STEP);
+        return session -> ErrorReportBuilder.report(session, filter, STEP);
     }
 
     private static Question<IncidentReport> incidents(DiagnosisFilter filter) {
-        return session -> Incidents.find(session, filter, EnumSet.allOf(Incidents.Detail.class));
+        return session ->
+                IncidentFinder.find(session, filter, EnumSet.allOf(IncidentFinder.Detail.class));
     }
 
     private static Question<ChangeReport> changes(DiagnosisFilter filter) {
         DiagnosisFilter current = filter.during(START + 7 * 86_400, filter.endSeconds());
         return session ->
-                Changes.between(session, current, current.before(current.seconds()))
+                ChangeAnalyzer.between(session, current, current.before(current.seconds()))
                         .report(true, true);
     }
 
     private static Question<ServiceMap> map(DiagnosisFilter filter) {
         return session -> {
-            MapBuilder map = new MapBuilder(session, filter);
+            ServiceMapBuilder map = new ServiceMapBuilder(session, filter);
             map.addCalls(session.now());
             map.addLinks();
             return map.build();
@@ -112,7 +113,8 @@ class LongRangeTest {
             pages.put("errors " + query, errors(filter));
             pages.put(
                     "impact " + query,
-                    session -> ErrorGroups.impact(session, filter, STEP, outage).orElseThrow());
+                    session ->
+                            ErrorReportBuilder.impact(session, filter, STEP, outage).orElseThrow());
             pages.put("changes " + query, changes(filter));
             pages.put("map " + query, map(filter));
             pages.put("incidents " + query, incidents(filter));
@@ -339,7 +341,10 @@ class LongRangeTest {
             assertThat(asked).hasAtLeastOneElementOfType(ListOrphans.class);
             asked.clear();
 
-            own.ask(server, ReadBudget.DEFAULT, session -> Requests.count(session, hours, 60));
+            own.ask(
+                    server,
+                    ReadBudget.DEFAULT,
+                    session -> RequestCounter.count(session, hours, 60));
 
             assertThat(asked)
                     .isNotEmpty()
@@ -469,7 +474,7 @@ class LongRangeTest {
 
             for (long end = END - 600; end < END; end += 60) {
                 DiagnosisFilter round = ALL.during(end - 900, end);
-                own.ask(server, limits, session -> Incidents.find(session, round, Set.of()));
+                own.ask(server, limits, session -> IncidentFinder.find(session, round, Set.of()));
                 assertThat(own.jobs).as("a range that has moved on").hasValue(0);
             }
 

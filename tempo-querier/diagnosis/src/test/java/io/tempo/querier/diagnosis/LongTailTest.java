@@ -12,8 +12,8 @@ import com.google.common.collect.Multiset;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -110,7 +110,9 @@ class LongTailTest {
         DiagnosisFilter acme = minute(OUTAGE).withQuery("{ span.tenant = `acme` }");
 
         ErrorReport.Group locked =
-                SOURCE.ask(traces -> ErrorGroups.report(traces, acme, 10)).groups().getFirst();
+                SOURCE.ask(traces -> ErrorReportBuilder.report(traces, acme, 10))
+                        .groups()
+                        .getFirst();
 
         assertThat(locked.message()).isEqualTo("locked");
         assertThat(locked.estimated()).isFalse();

@@ -13,14 +13,14 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
-import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.CountSpans;
@@ -28,7 +28,7 @@ import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -148,7 +148,7 @@ class MaxTracesTest {
                 source,
                 now,
                 session -> {
-                    MapBuilder map = new MapBuilder(session, filter);
+                    ServiceMapBuilder map = new ServiceMapBuilder(session, filter);
                     map.addCalls(session.now());
                     assertThat(map.hasExactFailures()).isEqualTo(filter.isEverything());
                     assertThat(session.sampledShare() < 1).isEqualTo(filter.isEverything());
@@ -161,7 +161,7 @@ class MaxTracesTest {
     void failedRequestsAreExactAndTheOthersAreMarked(
             String plan, long requests, long failed, long withErrors) throws Exception {
         RequestReport report =
-                withLittleMemory(SHOP, session -> Requests.count(session, plan(plan), 10));
+                withLittleMemory(SHOP, session -> RequestCounter.count(session, plan(plan), 10));
 
         assertThat(report.failedRequests()).isEqualTo(failed);
         assertThat(report.requestsWithErrors()).isEqualTo(withErrors);
@@ -177,14 +177,14 @@ class MaxTracesTest {
     void errorsAreThoseWithoutALimitAndNeedNoSample(String plan, int groups) throws Exception {
         ErrorReport report =
                 limited(session -> {
-                    ErrorReport errors = ErrorGroups.report(session, plan(plan), 10);
+                    ErrorReport errors = ErrorReportBuilder.report(session, plan(plan), 10);
                     assertThat(session.sampledShare()).isOne();
                     return errors;
                 });
 
         assertThat(report.groups()).hasSize(groups).noneMatch(ErrorReport.Group::estimated);
         assertThat(report)
-                .isEqualTo(SHOP.ask(session -> ErrorGroups.report(session, plan(plan), 10)));
+                .isEqualTo(SHOP.ask(session -> ErrorReportBuilder.report(session, plan(plan), 10)));
     }
 
     @Test
@@ -200,7 +200,8 @@ class MaxTracesTest {
                                 one.getScopeSpans(0).getSpans(0).getName().equals("check") ? 1 : 0);
 
         RequestReport report =
-                withLittleMemory(source, session -> Requests.count(session, plan("gold"), 10));
+                withLittleMemory(
+                        source, session -> RequestCounter.count(session, plan("gold"), 10));
 
         assertThat(report.estimated()).contains("requests");
         assertThat(report.failedRequests()).isEqualTo(7);
@@ -208,7 +209,7 @@ class MaxTracesTest {
 
     @Test
     void eachErrorHasItsTrueCountAndOutcome() throws Exception {
-        assertThat(limited(session -> ErrorGroups.report(session, ALL, 10)).groups())
+        assertThat(limited(session -> ErrorReportBuilder.report(session, ALL, 10)).groups())
                 .extracting(
                         ErrorReport.Group::message,
                         ErrorReport.Group::failed,
@@ -241,7 +242,7 @@ class MaxTracesTest {
 
     @Test
     void aFilterIsCountedExactlyIfItsJoinFitsIntoMemory() throws Exception {
-        RequestReport report = limited(session -> Requests.count(session, plan("gold"), 10));
+        RequestReport report = limited(session -> RequestCounter.count(session, plan("gold"), 10));
 
         assertThat(report.requests()).isEqualTo(4_252);
         assertThat(report.estimated()).isEmpty();
@@ -252,7 +253,7 @@ class MaxTracesTest {
         assertThat(shareOf(ALL)).isEqualTo(1.0 / 16);
         assertThat(shareOf(plan("gold"))).isBetween(1.0 / 8, 1.0 / 4);
         assertThat(shareOf(plan("trial"))).isOne();
-        RequestReport narrow = limited(session -> Requests.count(session, plan("trial"), 10));
+        RequestReport narrow = limited(session -> RequestCounter.count(session, plan("trial"), 10));
         assertThat(narrow.requests()).isEqualTo(104);
         assertThat(narrow.estimated()).isEmpty();
     }
@@ -262,9 +263,12 @@ class MaxTracesTest {
         SpanSource source = new SpanSource().add(START, 12_000, server("web", 1)).inBlocks(_ -> 0);
 
         RequestReport report =
-                limited(source, SpanSource.PRESENT, session -> Requests.count(session, ALL, 10));
+                limited(
+                        source,
+                        SpanSource.PRESENT,
+                        session -> RequestCounter.count(session, ALL, 10));
 
-        assertThat(report).isEqualTo(source.ask(session -> Requests.count(session, ALL, 10)));
+        assertThat(report).isEqualTo(source.ask(session -> RequestCounter.count(session, ALL, 10)));
     }
 
     @Test
@@ -280,7 +284,10 @@ class MaxTracesTest {
                                         / ((START + 60) * 1_000_000_000L));
 
         RequestReport report =
-                limited(source, SpanSource.PRESENT, session -> Requests.count(session, ALL, 10));
+                limited(
+                        source,
+                        SpanSource.PRESENT,
+                        session -> RequestCounter.count(session, ALL, 10));
 
         assertThat(report.estimated()).isEmpty();
         assertThat(report.requests()).isEqualTo(12_000);
@@ -328,7 +335,7 @@ class MaxTracesTest {
                         source,
                         SpanSource.PRESENT,
                         session -> {
-                            MapBuilder builder = new MapBuilder(session, ALL);
+                            ServiceMapBuilder builder = new ServiceMapBuilder(session, ALL);
                             builder.addCalls(session.now());
                             return builder.build();
                         });
@@ -382,7 +389,7 @@ class MaxTracesTest {
                 withLittleMemory(
                         outage,
                         session -> {
-                            MapBuilder builder = new MapBuilder(session, ALL);
+                            ServiceMapBuilder builder = new ServiceMapBuilder(session, ALL);
                             builder.addCalls(session.now());
                             assertThat(builder.hasExactFailures()).isTrue();
                             return builder.build();
@@ -491,7 +498,7 @@ class MaxTracesTest {
         withLittleMemory(
                 splitAtFarSpans(source),
                 session -> {
-                    MapBuilder map = new MapBuilder(session, ALL);
+                    ServiceMapBuilder map = new ServiceMapBuilder(session, ALL);
                     map.addCalls(session.now());
                     assertThat(map.hasExactFailures()).isTrue();
                     assertThat(map.build().edges())
@@ -578,7 +585,7 @@ class MaxTracesTest {
                         .add(START, 6_000, order("gold", ""))
                         .add(START, 30, order("gold", "sold out"))
                         .inRowGroups();
-        Set<Scope.Source> scanned = ConcurrentHashMap.newKeySet();
+        Set<JobScope.Source> scanned = ConcurrentHashMap.newKeySet();
         source.onJob(job -> {
             if (job instanceof Job.PluginScan facts
                     && ((FactTask) facts.task()).query() instanceof CountSpans count

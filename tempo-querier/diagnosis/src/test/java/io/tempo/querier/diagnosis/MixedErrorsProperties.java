@@ -14,11 +14,11 @@ import com.google.common.collect.Multiset;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport.Finding;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport.Group;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
@@ -126,7 +126,7 @@ class MixedErrorsProperties {
         source.inBlocks(_ -> 0);
 
         List<Incident> incidents =
-                source.ask(session -> Incidents.find(session, range("", 0, end - 1), Set.of()))
+                source.ask(session -> IncidentFinder.find(session, range("", 0, end - 1), Set.of()))
                         .incidents();
 
         assertThat(incidents)
@@ -221,7 +221,8 @@ class MixedErrorsProperties {
 
     private void assertErrors() throws Exception {
         List<Group> groups =
-                source.ask(session -> ErrorGroups.report(session, range("", RANGE, END - 1), 60))
+                source.ask(session ->
+                                ErrorReportBuilder.report(session, range("", RANGE, END - 1), 60))
                         .groups();
         assertThat(groups)
                 .extracting(Group::message, Group::trend, Group::failed, Group::handled)
@@ -242,7 +243,8 @@ class MixedErrorsProperties {
         DiagnosisFilter range = range("", RANGE, END - 1);
         List<Incident> found =
                 source.ask(session ->
-                                Incidents.find(session, range, Set.of(Incidents.Detail.CHART)))
+                                IncidentFinder.find(
+                                        session, range, Set.of(IncidentFinder.Detail.CHART)))
                         .incidents();
         assertThat(found)
                 .extracting(one -> one.cause().message(), one -> one.impact().requests())
@@ -270,7 +272,7 @@ class MixedErrorsProperties {
                             within(1.0));
         }
         List<FaultState> states =
-                source.ask(session -> Incidents.states(session, range, Severity.WARNING));
+                source.ask(session -> IncidentFinder.states(session, range, Severity.WARNING));
         assertThat(states)
                 .filteredOn(state -> state.severity() == Severity.CRITICAL)
                 .extracting(state -> state.incident().orElseThrow().cause().message())

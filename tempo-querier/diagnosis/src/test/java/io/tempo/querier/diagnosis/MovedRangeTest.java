@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.facts.RouteSeries;
 import io.tempo.querier.diagnosis.SpanSource.Question;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.frontend.IndexKit;
@@ -43,7 +43,8 @@ final class MovedRangeTest {
 
     private static Question<ErrorReport> errors(long from, long to) {
         return session ->
-                ErrorGroups.report(session, DiagnosisFilter.of("", START + from, START + to), 70);
+                ErrorReportBuilder.report(
+                        session, DiagnosisFilter.of("", START + from, START + to), 70);
     }
 
     private static List<BlockMeta> blocksOfJobs(BusyHoursKit kit) {

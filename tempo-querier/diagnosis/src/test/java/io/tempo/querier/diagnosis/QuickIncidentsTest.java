@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Sets;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.changes.AttributePlan;
+import io.tempo.querier.diagnosis.changes.AttributeComparisonPlan;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.SampleCallTrees;
@@ -42,7 +42,7 @@ class QuickIncidentsTest {
     private static final DiagnosisFilter PAGE =
             DiagnosisFilter.of("", START, START + 60 * MINUTES - 1);
     private static final Instant NOW = Instant.ofEpochSecond(PAGE.endSeconds() + 1);
-    private static final Set<Incidents.Detail> CHANGES = Set.of(Incidents.Detail.CHANGES);
+    private static final Set<IncidentFinder.Detail> CHANGES = Set.of(IncidentFinder.Detail.CHANGES);
 
     /** Baselines have at most 300 traces, and samples of series at least 24. */
     private static final ReadBudget BUSY = TestBudgets.of(24_000, 10_000, 2_000);
@@ -73,7 +73,7 @@ class QuickIncidentsTest {
 
     private static IncidentReport quick(DiagnosisSession session, DiagnosisFilter filter)
             throws InterruptedException {
-        return Incidents.findQuickly(session, filter, CHANGES);
+        return IncidentFinder.findQuickly(session, filter, CHANGES);
     }
 
     private long joins() {
@@ -90,12 +90,13 @@ class QuickIncidentsTest {
                 source.ask(
                         NOW,
                         session -> {
-                            Requests.count(session, PAGE, 10);
+                            RequestCounter.count(session, PAGE, 10);
                             return quick(session, PAGE);
                         });
 
         assertThat(joins()).isOne();
-        IncidentReport full = source.ask(NOW, session -> Incidents.find(session, PAGE, CHANGES));
+        IncidentReport full =
+                source.ask(NOW, session -> IncidentFinder.find(session, PAGE, CHANGES));
         assertThat(quick.incidents()).hasSize(1).isEqualTo(full.incidents());
         assertThat(quick.changes())
                 .usingRecursiveComparison()
@@ -119,13 +120,17 @@ class QuickIncidentsTest {
                 source.ask(
                                 NOW,
                                 session ->
-                                        Changes.between(session, current, baseline).quickReport())
+                                        ChangeAnalyzer.between(session, current, baseline)
+                                                .quickReport())
                         .attributePlan();
         rounds.clear();
 
-        AttributePlan.Report read =
+        AttributeComparisonPlan.Report read =
                 source.ask(
-                        NOW, session -> AttributePlan.parse(plan).read(session, current, baseline));
+                        NOW,
+                        session ->
+                                AttributeComparisonPlan.parse(plan)
+                                        .read(session, current, baseline));
 
         assertThat(rounds)
                 .noneMatch(one ->
@@ -139,7 +144,9 @@ class QuickIncidentsTest {
         ChangeReport full =
                 source.ask(
                         NOW,
-                        session -> Changes.between(session, current, baseline).report(false, true));
+                        session ->
+                                ChangeAnalyzer.between(session, current, baseline)
+                                        .report(false, true));
         assertThat(read.shared().getFirst()).isEqualTo(full.findings().getFirst().shared());
         assertThat(read.values()).isNotEmpty().isEqualTo(full.values());
 
@@ -149,7 +156,7 @@ class QuickIncidentsTest {
                         source.ask(
                                         NOW,
                                         session ->
-                                                AttributePlan.parse(plan)
+                                                AttributeComparisonPlan.parse(plan)
                                                         .read(session, later, later))
                                 .shared())
                 .allMatch(List::isEmpty);
@@ -168,7 +175,7 @@ class QuickIncidentsTest {
                 DiagnosisFilter.of("{ span.zone != nil }", START + 480, PAGE.endSeconds());
 
         IncidentReport quick =
-                source.ask(NOW, session -> Incidents.findQuickly(session, late, Set.of()));
+                source.ask(NOW, session -> IncidentFinder.findQuickly(session, late, Set.of()));
 
         // The baseline begins after the silence.
         assertThat(quick.incidents())
@@ -183,8 +190,8 @@ class QuickIncidentsTest {
                 .ask(
                         NOW,
                         session -> {
-                            Requests.count(session, PAGE, 10);
-                            return Incidents.findQuickly(session, PAGE, Set.of());
+                            RequestCounter.count(session, PAGE, 10);
+                            return IncidentFinder.findQuickly(session, PAGE, Set.of());
                         });
 
         assertThat(joins()).isOne();
@@ -202,7 +209,7 @@ class QuickIncidentsTest {
     private static long baselineSeconds(SpanSource source, DiagnosisFilter filter)
             throws Exception {
         IncidentReport.Comparison times =
-                source.ask(NOW, session -> Incidents.find(session, filter, Set.of()))
+                source.ask(NOW, session -> IncidentFinder.find(session, filter, Set.of()))
                         .incidents()
                         .getFirst()
                         .compared();
@@ -217,7 +224,9 @@ class QuickIncidentsTest {
 
         IncidentReport cut = source.ask(NOW, session -> quick(session, late));
         assertThat(cut).isEqualTo(whole);
-        assertThat(source.ask(NOW, session -> Incidents.find(session, late, Set.of())).incidents())
+        assertThat(
+                        source.ask(NOW, session -> IncidentFinder.find(session, late, Set.of()))
+                                .incidents())
                 .isEqualTo(whole.incidents())
                 .singleElement()
                 .extracting(Incident::time)
@@ -230,7 +239,8 @@ class QuickIncidentsTest {
         DiagnosisFilter broad = PAGE.withQuery("{ name = `check` }");
 
         IncidentReport quick = source.ask(NOW, session -> quick(session, broad));
-        IncidentReport full = source.ask(NOW, session -> Incidents.find(session, broad, Set.of()));
+        IncidentReport full =
+                source.ask(NOW, session -> IncidentFinder.find(session, broad, Set.of()));
 
         assertThat(quick.warnings())
                 .singleElement()
@@ -256,11 +266,12 @@ class QuickIncidentsTest {
         DiagnosisFilter zone = PAGE.withQuery("{ span.zone = `zone-0` }");
 
         IncidentReport quick =
-                source.ask(NOW, session -> Incidents.findQuickly(session, zone, Set.of()));
+                source.ask(NOW, session -> IncidentFinder.findQuickly(session, zone, Set.of()));
 
         assertThat(quick.incidents()).hasSize(1);
         assertThat(quick.warnings()).isEmpty();
         assertThat(quick)
-                .isEqualTo(source.ask(NOW, session -> Incidents.find(session, zone, Set.of())));
+                .isEqualTo(
+                        source.ask(NOW, session -> IncidentFinder.find(session, zone, Set.of())));
     }
 }

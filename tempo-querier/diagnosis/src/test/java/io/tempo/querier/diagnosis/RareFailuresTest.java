@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -87,14 +87,14 @@ class RareFailuresTest {
     void anErrorThatIsFrequentOnlyInOtherTracesIsListed() throws Exception {
         DiagnosisFilter paid = DiagnosisFilter.of("{ span.plan = `paid` }", NOW - 1, NOW + 99);
 
-        ErrorReport errors = SOURCE.ask(traces -> ErrorGroups.report(traces, paid, 10));
+        ErrorReport errors = SOURCE.ask(traces -> ErrorReportBuilder.report(traces, paid, 10));
 
         assertThat(errors.groups())
                 .extracting(ErrorReport.Group::message)
                 .containsExactly("locked", "deadlock");
         String id = errors.groups().getLast().id();
         ErrorImpact impact =
-                SOURCE.ask(traces -> ErrorGroups.impact(traces, paid, 10, id)).orElseThrow();
+                SOURCE.ask(traces -> ErrorReportBuilder.impact(traces, paid, 10, id)).orElseThrow();
         assertThat(impact.text()).startsWith("3 requests");
         assertThat(impact.sample().traces()).isEqualTo(3);
     }

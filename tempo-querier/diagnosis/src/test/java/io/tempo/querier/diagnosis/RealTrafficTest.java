@@ -16,10 +16,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
@@ -527,7 +527,7 @@ class RealTrafficTest {
         return new SpanSource()
                 .add(1000, 4, root)
                 .inBlocks(blocks)
-                .ask(traces -> ErrorGroups.report(traces, ALL, 10))
+                .ask(traces -> ErrorReportBuilder.report(traces, ALL, 10))
                 .groups();
     }
 
@@ -550,7 +550,7 @@ class RealTrafficTest {
         return source.ask(
                         Instant.ofEpochSecond(end),
                         traces ->
-                                Incidents.find(
+                                IncidentFinder.find(
                                         traces, DiagnosisFilter.of("", 1200, end - 1), Set.of()))
                 .incidents();
     }

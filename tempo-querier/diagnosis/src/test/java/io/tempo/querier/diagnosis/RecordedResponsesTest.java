@@ -14,10 +14,10 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.SpanSource.Question;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
-import io.tempo.querier.diagnosis.incident.Incidents;
-import io.tempo.querier.diagnosis.map.MapBuilder;
-import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.facts.plan.TestBudgets;
 
@@ -92,12 +92,12 @@ class RecordedResponsesTest {
 
     private static Map<String, Question<Object>> reports(DiagnosisFilter filter) {
         Map<String, Question<Object>> reports = new LinkedHashMap<>();
-        reports.put("requests", session -> Requests.count(session, filter, 600));
-        reports.put("errors", session -> ErrorGroups.report(session, filter, 600));
+        reports.put("requests", session -> RequestCounter.count(session, filter, 600));
+        reports.put("errors", session -> ErrorReportBuilder.report(session, filter, 600));
         reports.put(
                 "map",
                 session -> {
-                    MapBuilder map = new MapBuilder(session, filter);
+                    ServiceMapBuilder map = new ServiceMapBuilder(session, filter);
                     map.addCalls(session.now());
                     return List.of(map.build(), map.hasExactFailures());
                 });
@@ -109,7 +109,7 @@ class RecordedResponsesTest {
                                 filter.during(FAULT, END),
                                 filter.during(START, FAULT - 1),
                                 true));
-        reports.put("incidents", session -> Incidents.findQuickly(session, filter, Set.of()));
+        reports.put("incidents", session -> IncidentFinder.findQuickly(session, filter, Set.of()));
         return reports;
     }
 

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Iterables;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 
 import org.junit.jupiter.api.Test;
 
@@ -49,7 +49,9 @@ class RepeatedQueryTest {
                 Iterables.getOnlyElement(
                         source.ask(
                                         Instant.ofEpochSecond(range.endSeconds() + 1),
-                                        session -> Incidents.findQuickly(session, range, Set.of()))
+                                        session ->
+                                                IncidentFinder.findQuickly(
+                                                        session, range, Set.of()))
                                 .incidents());
 
         assertThat(incident.description().title()).isEqualTo("cart has an N+1 query: " + PRICE);

@@ -6,12 +6,12 @@ import com.google.common.base.Splitter;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.AppRunFinder;
+import io.tempo.querier.diagnosis.changes.AppRuns;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.changes.RunSearch;
-import io.tempo.querier.diagnosis.changes.Runs;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,14 +42,15 @@ class RunSearchTest {
         return source;
     }
 
-    private static Runs.Report search(SpanSource source, String query) throws Exception {
-        return source.ask(session -> RunSearch.in(session, ALL.withQuery(query)));
+    private static AppRuns.Report search(SpanSource source, String query) throws Exception {
+        return source.ask(session -> AppRunFinder.in(session, ALL.withQuery(query)));
     }
 
     private static ChangeReport changes(String traces) throws Exception {
         return traces(traces)
                 .ask(session ->
-                        Changes.betweenLastRuns(session, ALL, ALL.before(900)).quickReport());
+                        ChangeAnalyzer.betweenLastRuns(session, ALL, ALL.before(900))
+                                .quickReport());
     }
 
     @ParameterizedTest
@@ -68,7 +69,8 @@ class RunSearchTest {
         for (String query :
                 List.of("{ }", "{ resource.service.name = `web` }", "{ } | count() > 0")) {
             assertThat(search(traces(traces), query).runs())
-                    .isEqualTo(new Runs("web", start, 2000, baselineStart, baselineEnd, skipped));
+                    .isEqualTo(
+                            new AppRuns("web", start, 2000, baselineStart, baselineEnd, skipped));
         }
     }
 
@@ -97,7 +99,7 @@ class RunSearchTest {
                         .add(1015, 1, Call.server("web", 5, stock.inProcess("1")).inProcess("1"))
                         .add(1040, 1, Call.server("web", 5, stock.inProcess("2")).inProcess("2"));
         assertThat(search(source, "{ }").runs())
-                .isEqualTo(new Runs("web", 1030, 2000, 1010, 1029, 0));
+                .isEqualTo(new AppRuns("web", 1030, 2000, 1010, 1029, 0));
     }
 
     @Test
@@ -109,7 +111,7 @@ class RunSearchTest {
         assertThat(search(source, "{ }").runs()).isNotNull();
         source.add(1200, 2500, REQUEST.inProcess("3"));
         assertThat(search(source, "{ }").runs())
-                .isEqualTo(new Runs("web", 1200, 2000, 1100, 1199, 0));
+                .isEqualTo(new AppRuns("web", 1200, 2000, 1100, 1199, 0));
         source.add(1200, 100, REQUEST.inProcess("4"));
         assertThat(search(source, "{ }").reason()).as("with replicas").contains("too many");
 
@@ -124,7 +126,8 @@ class RunSearchTest {
                 traces("r1").add(1100, 900, REQUEST.inProcess("2")).withAnswerBytes(2 << 20);
         assertThat(
                         source.ask(session ->
-                                        Changes.betweenLastRuns(session, ALL, ALL.before(900))
+                                        ChangeAnalyzer.betweenLastRuns(
+                                                        session, ALL, ALL.before(900))
                                                 .quickReport())
                                 .warnings()
                                 .getFirst())
@@ -139,7 +142,7 @@ class RunSearchTest {
                 source.add(minute, 1_200, REQUEST.with("merchant", "m" + merchant));
             }
         }
-        Set<Scope> scanned = ConcurrentHashMap.newKeySet();
+        Set<JobScope> scanned = ConcurrentHashMap.newKeySet();
         source.inBlocks(one ->
                         one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L)
                 .onJob(job -> {

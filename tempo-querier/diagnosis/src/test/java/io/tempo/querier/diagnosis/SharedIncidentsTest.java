@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.CountRoutes;
@@ -94,7 +94,7 @@ class SharedIncidentsTest {
         return ask(
                         IndexKit.TENANT.value(),
                         true,
-                        session -> Incidents.findQuickly(session, filter, Set.of()))
+                        session -> IncidentFinder.findQuickly(session, filter, Set.of()))
                 .incidents();
     }
 
@@ -121,7 +121,7 @@ class SharedIncidentsTest {
         assertThat(page(RANGE)).hasSize(1);
 
         IncidentReport ofOther =
-                ask("other", true, session -> Incidents.findQuickly(session, RANGE, Set.of()));
+                ask("other", true, session -> IncidentFinder.findQuickly(session, RANGE, Set.of()));
         assertThat(ofOther.incidents()).isEmpty();
     }
 
@@ -154,7 +154,7 @@ class SharedIncidentsTest {
                                 Set.of(id), List.of(new MemoryPart(id, recent.get())), () -> {}));
         start();
         SpanSource.Question<Integer> alerts =
-                session -> Incidents.states(session, RANGE, Severity.MINOR).size();
+                session -> IncidentFinder.states(session, RANGE, Severity.MINOR).size();
         assertThat(ask(IndexKit.TENANT.value(), false, alerts)).isZero();
         assertThat(page(RANGE)).isEmpty();
 

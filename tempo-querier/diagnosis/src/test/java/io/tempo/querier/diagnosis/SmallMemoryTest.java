@@ -9,13 +9,13 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
 import org.junit.jupiter.api.Test;
@@ -54,8 +54,8 @@ class SmallMemoryTest {
     void rareErrorsAreFoldedAndTheOthersStayExact() throws Exception {
         SpanSource source = rareErrorsAndAnOutage();
 
-        ErrorReport errors = source.ask(session -> ErrorGroups.report(session, ALL, 10));
-        RequestReport requests = source.ask(session -> Requests.count(session, ALL, 10));
+        ErrorReport errors = source.ask(session -> ErrorReportBuilder.report(session, ALL, 10));
+        RequestReport requests = source.ask(session -> RequestCounter.count(session, ALL, 10));
 
         assertThat(errors.failedRequests()).isEqualTo(RARE + 200);
         assertThat(errors.estimated()).isFalse();
@@ -73,7 +73,8 @@ class SmallMemoryTest {
         List<ErrorReport.Group> groups =
                 rareErrorsAndAnOutage()
                         .ask(session ->
-                                ErrorGroups.of(FilteredTraces.of(session, ALL, 10, Kind.ERROR))
+                                ErrorReportBuilder.of(
+                                                FilteredTraces.of(session, ALL, 10, Kind.ERROR))
                                         .groupsOf(_ -> true));
 
         assertThat(groups.stream().mapToLong(ErrorReport.Group::requests).sum())
@@ -125,7 +126,9 @@ class SmallMemoryTest {
         source.add(1100, 40, steady).inBlocks(SmallMemoryTest::periodOf);
 
         ErrorReport.Group first =
-                source.ask(session -> ErrorGroups.report(session, ALL, 10)).groups().getFirst();
+                source.ask(session -> ErrorReportBuilder.report(session, ALL, 10))
+                        .groups()
+                        .getFirst();
 
         assertThat(List.of(first.operation(), first.estimated(), first.trend()))
                 .isEqualTo(List.of("steady", true, ""));
@@ -193,7 +196,8 @@ class SmallMemoryTest {
         DiagnosisFilter now = DiagnosisFilter.of("", 1100, 1199);
 
         ChangeReport changes =
-                source.ask(session -> Changes.between(session, now, now.before(100)).quickReport());
+                source.ask(session ->
+                        ChangeAnalyzer.between(session, now, now.before(100)).quickReport());
 
         assertThat(changes.findings().getFirst().service()).isEqualTo("web");
         assertThat(changes.current().sample().total()).isEqualTo(400);

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport.Group;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.Test;
@@ -316,7 +316,7 @@ class SpanMeaningsTest {
     }
 
     private List<Group> groups() throws Exception {
-        return source.ask(session -> ErrorGroups.report(session, ALL, 10)).groups();
+        return source.ask(session -> ErrorReportBuilder.report(session, ALL, 10)).groups();
     }
 
     private List<String> causes() throws Exception {

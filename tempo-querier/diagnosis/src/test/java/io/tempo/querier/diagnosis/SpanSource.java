@@ -16,10 +16,10 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.TestQueriers;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
-import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.map.ServiceMapBuilder;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.FrontendKit;
@@ -291,7 +291,7 @@ public final class SpanSource {
 
     ServiceMap map(DiagnosisFilter filter) throws IOException, InterruptedException {
         return ask(traces -> {
-            MapBuilder map = new MapBuilder(traces, filter);
+            ServiceMapBuilder map = new ServiceMapBuilder(traces, filter);
             map.addCalls(traces.now());
             map.addLinks();
             return map.build();
@@ -304,6 +304,6 @@ public final class SpanSource {
             DiagnosisFilter baseline,
             boolean withAttributes)
             throws InterruptedException {
-        return Changes.between(session, current, baseline).report(withAttributes, false);
+        return ChangeAnalyzer.between(session, current, baseline).report(withAttributes, false);
     }
 }

@@ -12,10 +12,10 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
@@ -100,7 +100,7 @@ class SplitVerdictsTest {
     }
 
     private static List<Object> pages(SpanSource source) throws Exception {
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, ALL, 10));
+        ErrorReport errors = source.ask(traces -> ErrorReportBuilder.report(traces, ALL, 10));
         return List.of(
                 errors.failedRequests(),
                 errors.groups().stream()
@@ -131,7 +131,7 @@ class SplitVerdictsTest {
                         .add(1000, 1, inBlock(2, same))
                         .inBlocks(SplitVerdictsTest::blockOf);
 
-        RequestReport requests = source.ask(traces -> Requests.count(traces, ALL, 10));
+        RequestReport requests = source.ask(traces -> RequestCounter.count(traces, ALL, 10));
 
         assertThat(requests.estimated()).contains("requests");
         assertThat(requests.warnings()).singleElement().asString().contains("sent twice");

@@ -14,11 +14,11 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -77,7 +77,7 @@ class StoredCountsProperties {
         long orders = 2L + USUAL + FREQUENT + outage;
         long failed = 2L + FREQUENT + outage;
 
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+        ErrorReport errors = source.ask(traces -> ErrorReportBuilder.report(traces, RANGE, 10));
         assertThat(errors.groups())
                 .extracting(
                         ErrorReport.Group::message,
@@ -90,7 +90,7 @@ class StoredCountsProperties {
         assertThat(errors.groups().getFirst().trend()).isEqualTo("new");
         assertThat(errors.failedRequests()).isEqualTo(failed);
 
-        RequestReport requests = source.ask(traces -> Requests.count(traces, RANGE, 10));
+        RequestReport requests = source.ask(traces -> RequestCounter.count(traces, RANGE, 10));
         assertThat(requests.requests()).isEqualTo(orders + 200);
         assertThat(requests.failedRequests()).isEqualTo(failed);
         assertThat(requests.estimated()).isEmpty();
@@ -129,7 +129,7 @@ class StoredCountsProperties {
                         "{ resource.service.name = \"mailer\" }",
                         RANGE.startSeconds(),
                         RANGE.endSeconds());
-        RequestReport mailed = source.ask(traces -> Requests.count(traces, ofMailer, 10));
+        RequestReport mailed = source.ask(traces -> RequestCounter.count(traces, ofMailer, 10));
         assertThat(mailed.estimated()).isEmpty();
         assertThat(mailed.requests()).isEqualTo(orders);
 
@@ -138,7 +138,7 @@ class StoredCountsProperties {
                         "{ statusMessage = \"books differ\" }",
                         RANGE.startSeconds(),
                         RANGE.endSeconds());
-        assertThat(source.ask(traces -> Requests.count(traces, rare, 10)).requests()).isOne();
+        assertThat(source.ask(traces -> RequestCounter.count(traces, rare, 10)).requests()).isOne();
         assertThat(source.map(rare).edges())
                 .extracting(ServiceMap.Edge::calls)
                 .containsExactly(1L, 1L, 1L);
@@ -329,7 +329,7 @@ class StoredCountsProperties {
                         RANGE.startSeconds(),
                         RANGE.endSeconds());
 
-        assertThat(source.ask(traces -> ErrorGroups.report(traces, web, 10)).groups())
+        assertThat(source.ask(traces -> ErrorReportBuilder.report(traces, web, 10)).groups())
                 .extracting(ErrorReport.Group::message, ErrorReport.Group::requests)
                 .containsExactly(tuple("too late", 3L));
         assertThat(source.map(RANGE).edges())

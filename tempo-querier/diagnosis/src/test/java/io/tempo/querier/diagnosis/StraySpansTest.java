@@ -13,8 +13,8 @@ import com.google.common.collect.Range;
 
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.frontend.MetricsAnswer;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,7 +64,8 @@ class StraySpansTest {
     void dailyRequestEstimatesAreClose(Strays strays) throws Exception {
         LongRangeKit kit = new LongRangeKit(BLOCKS, 14 * DAILY_TRACES, 1 << 20, strays::secondsIn);
         for (DiagnosisFilter filter : List.of(ALL, MIDDLE)) {
-            RequestReport report = kit.estimate(session -> Requests.count(session, filter, DAY));
+            RequestReport report =
+                    kit.estimate(session -> RequestCounter.count(session, filter, DAY));
 
             assertThat(report.estimated()).contains("requests");
             assertNear(filter, day -> requestsOn(report, day));

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentKind;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 
 import org.junit.jupiter.api.Test;
@@ -158,7 +158,7 @@ class StreamsTest {
         return source.ask(
                         Instant.ofEpochSecond(end),
                         traces ->
-                                Incidents.find(
+                                IncidentFinder.find(
                                         traces, DiagnosisFilter.of("", START, end - 1), Set.of()))
                 .incidents();
     }

@@ -11,10 +11,10 @@ import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.ChangeReport.Finding;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentId;
 import io.tempo.querier.diagnosis.incident.IncidentKind;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 
 import org.junit.jupiter.api.Test;
@@ -53,7 +53,7 @@ class TruthfulReportsTest {
             List<FaultState> states =
                     source.ask(
                             at(now),
-                            session -> Incidents.states(session, upTo(now), Severity.WARNING));
+                            session -> IncidentFinder.states(session, upTo(now), Severity.WARNING));
             assertThat(states)
                     .extracting(FaultState::kind, FaultState::severity, FaultState::phase)
                     .containsExactly(
@@ -337,7 +337,7 @@ class TruthfulReportsTest {
     }
 
     private List<Incident> incidentsAt(int now) throws Exception {
-        return source.ask(at(now), session -> Incidents.find(session, upTo(now), Set.of()))
+        return source.ask(at(now), session -> IncidentFinder.find(session, upTo(now), Set.of()))
                 .incidents();
     }
 
@@ -345,11 +345,11 @@ class TruthfulReportsTest {
         return source.ask(
                         at(1499),
                         session ->
-                                Incidents.withId(
+                                IncidentFinder.withId(
                                         session,
                                         "",
                                         IncidentId.parse(id).orElseThrow(),
-                                        Set.of(Incidents.Detail.values())))
+                                        Set.of(IncidentFinder.Detail.values())))
                 .incidents();
     }
 

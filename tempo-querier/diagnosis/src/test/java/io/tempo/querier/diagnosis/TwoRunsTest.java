@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.Test;
@@ -46,8 +46,8 @@ class TwoRunsTest {
         DiagnosisFilter before = DiagnosisFilter.of("", BEFORE, BEFORE + 99);
         return source.ask(session ->
                 (ofRuns
-                                ? Changes.betweenRuns(session, now, before)
-                                : Changes.between(session, now, before))
+                                ? ChangeAnalyzer.betweenRuns(session, now, before)
+                                : ChangeAnalyzer.between(session, now, before))
                         .quickReport());
     }
 
@@ -182,8 +182,8 @@ class TwoRunsTest {
                         .add(NOW, 30, server("web", 500).inProcess("b").inVersion("2"));
         DiagnosisFilter all = DiagnosisFilter.of("", BEFORE, NOW + 99);
         ChangeReport report =
-                source.ask(
-                        session -> Changes.betweenLastRuns(session, all, all).report(true, false));
+                source.ask(session ->
+                        ChangeAnalyzer.betweenLastRuns(session, all, all).report(true, false));
         assertThat(report.attributes())
                 .isNotEmpty()
                 .allMatch(field -> field.key().endsWith("service.version"));

@@ -23,7 +23,7 @@ import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PatientControl;
 
 import org.junit.jupiter.api.Test;
@@ -57,7 +57,7 @@ final class FactWireTest {
     }
 
     private static JobResult resultOf(FactResult facts) {
-        return new JobResult(new FactTask.Result(facts), JobWork.NONE);
+        return new JobResult(new FactTask.Result(facts), JobWorkStats.NONE);
     }
 
     /** The order of a hash map's entries differs between processes, so the bytes are sorted. */

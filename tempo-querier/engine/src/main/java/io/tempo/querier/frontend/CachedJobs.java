@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 final class CachedJobs {
 
     private final ResultCache cache;
-    private final Merger merger;
-    private final Explanation explanation;
+    private final ResultMerger merger;
+    private final ExplainListener explanation;
 
     /** By identity, since the hash of a job takes all its blocks. */
     private final Map<PlannedJob, CachedResult> hits =
@@ -32,7 +32,7 @@ final class CachedJobs {
 
     private record Pruned(PlannedJob job, long floorNanos) {}
 
-    CachedJobs(ResultCache cache, Merger merger, Explanation explanation) {
+    CachedJobs(ResultCache cache, ResultMerger merger, ExplainListener explanation) {
         this.cache = cache;
         this.merger = merger;
         this.explanation = explanation;

@@ -9,8 +9,8 @@ import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SourceSlice;
 
@@ -72,7 +72,8 @@ final class DeferredMatches {
     private static PlannedJob allowedIn(
             PlannedJob scan, SearchTask task, Map<Integer, SearchTask> tasks) {
         Job job = scan.job();
-        if (!(job.scope() instanceof Scope.StoredBlock block) || block.meta().totalRecords() < 2) {
+        if (!(job.scope() instanceof JobScope.StoredBlock block)
+                || block.meta().totalRecords() < 2) {
             return scan;
         }
         int matches = Math.ceilDiv(SURPLUS * task.limits().traces(), block.meta().totalRecords());

@@ -2,11 +2,11 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -23,15 +23,16 @@ final class DuplicateSources {
      * The sources of each tenant that has any, for a range of unix nanoseconds. It runs jobs only
      * if a block of the range is marked, or {@link #areRecentMarked}.
      */
-    static List<Sources> find(QuerySession session, Bounds times) throws InterruptedException {
-        List<Sources> found = new ArrayList<>();
-        for (Sources all : session.sources()) {
+    static List<TenantSources> find(QuerySession session, Bounds times)
+            throws InterruptedException {
+        List<TenantSources> found = new ArrayList<>();
+        for (TenantSources all : session.sources()) {
             Optional<Bounds> recent =
                     !all.partitions().isEmpty()
                                     && (areRecentMarked(session) || hasMarkedBlock(all, times))
                             ? recentTimes(session, all, times)
                             : Optional.empty();
-            Sources some =
+            TenantSources some =
                     all.onlyDuplicates(times.min(), times.max(), recent, areRecentMarked(session));
             if (!some.blocks().isEmpty() || !some.partitions().isEmpty()) {
                 found.add(some);
@@ -42,16 +43,16 @@ final class DuplicateSources {
 
     /** Whether a replica has reported possible duplicates with the result of a job so far. */
     static boolean areRecentMarked(QuerySession session) {
-        return session.steps().containsKey(JobWork.POSSIBLE_DUPLICATES);
+        return session.steps().containsKey(JobWorkStats.POSSIBLE_DUPLICATES);
     }
 
     /** Whether recent data is among the sources that were found. */
-    static boolean includeRecent(List<Sources> found) {
+    static boolean includeRecent(List<TenantSources> found) {
         return found.stream().anyMatch(some -> !some.partitions().isEmpty());
     }
 
     /** The warning for a result that has not joined the sources that were found. */
-    static Optional<String> warning(List<Sources> found) {
+    static Optional<String> warning(List<TenantSources> found) {
         if (found.isEmpty()) {
             return Optional.empty();
         }
@@ -69,19 +70,19 @@ final class DuplicateSources {
                         + " duplicates.");
     }
 
-    private static boolean hasMarkedBlock(Sources all, Bounds times) {
+    private static boolean hasMarkedBlock(TenantSources all, Bounds times) {
         return all.listed().possibleDuplicates().stream()
-                .map(PossibleDuplicate::block)
+                .map(PossiblyDuplicateBlock::block)
                 .anyMatch(block ->
                         block.hasPossibleDuplicates() && block.overlaps(times.min(), times.max()));
     }
 
-    private static Optional<Bounds> recentTimes(QuerySession session, Sources all, Bounds times)
-            throws InterruptedException {
+    private static Optional<Bounds> recentTimes(
+            QuerySession session, TenantSources all, Bounds times) throws InterruptedException {
         return session.slices().stream()
                 .filter(one ->
                         one.tenant().equals(all.tenant())
-                                && one.source() instanceof Scope.Partitions)
+                                && one.source() instanceof JobScope.Partitions)
                 .map(SourceSlice::times)
                 .filter(own -> own.min() <= times.max() && own.max() >= times.min())
                 .reduce(Bounds::union);

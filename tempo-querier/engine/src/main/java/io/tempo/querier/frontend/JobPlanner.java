@@ -6,10 +6,10 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -68,13 +68,13 @@ final class JobPlanner {
      * @param slots how many scans can be done at a time
      */
     static List<PlannedJob> plan(
-            List<Sources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
+            List<TenantSources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
         return plan(sources, task, meta -> true, (_, _, _) -> 0, targetBytes, slots);
     }
 
     /** Likewise, of the stored blocks only for those that are {@code scanned}. */
     static List<PlannedJob> plan(
-            List<Sources> sources,
+            List<TenantSources> sources,
             Task.OfTables<?> task,
             Predicate<BlockMeta> scanned,
             KnownJobs known,
@@ -90,7 +90,7 @@ final class JobPlanner {
                         .sum();
         JobPlanner planner =
                 new JobPlanner(task, known, targetBytes, rowGroups, Math.max(1, slots));
-        for (Sources each : sources) {
+        for (TenantSources each : sources) {
             planner.addRecent(each);
             planner.addStored(each.tenant(), each.blocks().stream().filter(needsJob).toList());
         }
@@ -103,7 +103,7 @@ final class JobPlanner {
         return Math.clamp(meta.totalRecords(), 1, MAX_ROW_GROUPS);
     }
 
-    private void addRecent(Sources sources) {
+    private void addRecent(TenantSources sources) {
         TenantId tenant = sources.tenant();
         for (RecentPart part : sources.recent()) {
             if (part.startNanos() > task.endNanos() || part.endNanos() < task.startNanos()) {
@@ -116,10 +116,10 @@ final class JobPlanner {
                                 tenant,
                                 block.meta(),
                                 block.rowGroupCount(),
-                                (from, to) -> new Scope.LocalBlock(block, from, to));
+                                (from, to) -> new JobScope.LocalBlock(block, from, to));
             }
         }
-        for (Scope.Partitions partitions : sources.partitions()) {
+        for (JobScope.Partitions partitions : sources.partitions()) {
             // Whatever the window is: spans may come late, so nobody but a live-store knows.
             jobs.add(PlannedJob.of(new Job.Scan(tenant, task, partitions)));
         }
@@ -131,21 +131,21 @@ final class JobPlanner {
             if (listedRowGroups(meta) == 1) {
                 whole.add(meta);
             } else if (jobs.size() >= MAX_CUT_JOBS) {
-                Scope all = new Scope.StoredBlock(meta, 0, listedRowGroups(meta));
+                JobScope all = new JobScope.StoredBlock(meta, 0, listedRowGroups(meta));
                 jobs.add(PlannedJob.of(new Job.Scan(tenant, task, all)));
             } else {
                 add(
                         tenant,
                         meta,
                         listedRowGroups(meta),
-                        (from, to) -> new Scope.StoredBlock(meta, from, to));
+                        (from, to) -> new JobScope.StoredBlock(meta, from, to));
             }
         }
         addWhole(tenant, whole);
     }
 
     private void add(TenantId tenant, LivePart live) {
-        Job job = new Job.Scan(tenant, task, new Scope.Live(live));
+        Job job = new Job.Scan(tenant, task, new JobScope.Live(live));
         String place = live.blockId().toString();
         jobs.add(new PlannedJob(job, place, live.startNanos(), live.endNanos()));
     }
@@ -181,18 +181,18 @@ final class JobPlanner {
 
     private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks) {
         if (blocks.size() == 1) {
-            Scope block = new Scope.StoredBlock(blocks.getFirst(), 0, 1);
+            JobScope block = new JobScope.StoredBlock(blocks.getFirst(), 0, 1);
             return PlannedJob.of(new Job.Scan(tenant, task, block));
         }
         return new PlannedJob(
-                new Job.Scan(tenant, task, new Scope.Places(List.of(), blocks)),
-                Scope.Places.name(blocks),
+                new Job.Scan(tenant, task, new JobScope.Places(List.of(), blocks)),
+                JobScope.Places.name(blocks),
                 blocks.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow(),
                 blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow());
     }
 
     private interface ScopeOfRowGroups {
-        Scope of(int from, int to);
+        JobScope of(int from, int to);
     }
 
     private void add(TenantId tenant, BlockMeta meta, int rowGroups, ScopeOfRowGroups scope) {

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 
 import java.util.List;
 
@@ -21,4 +21,4 @@ public record MetricsAnswer(
         int fromInterval,
         Caveats caveats,
         List<String> notes,
-        QueryWork work) {}
+        QueryWorkStats work) {}

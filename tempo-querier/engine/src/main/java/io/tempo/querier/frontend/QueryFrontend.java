@@ -11,11 +11,11 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryTimeoutException;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.QueueFullException;
-import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.frontend.split.SharedJoinCache;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -46,7 +46,7 @@ public final class QueryFrontend {
 
     private final QuerySession.Services services;
     private final TraceLookup traces;
-    private final SharedJoins joins;
+    private final SharedJoinCache joins;
 
     /**
      * Where the spans are.
@@ -71,20 +71,27 @@ public final class QueryFrontend {
             Clock clock) {
         this.services =
                 new QuerySession.Services(
-                        new SourceOpener(stores.recent, stores.blocks, stores.indexes.blocks(), clock),
+                        new SourceOpener(
+                                stores.recent, stores.blocks, stores.indexes.blocks(), clock),
                         stores.indexes,
                         cache,
                         queue,
                         memory,
                         config,
                         new QueryJournal(config, metrics));
-        this.joins = new SharedJoins(memory.pool());
+        this.joins = new SharedJoinCache(memory.pool());
         stores.indexes.blocks().onRetain(joins::retain);
-        this.traces = new TraceLookup(queue, stores.indexes.blocks().pins(), stores.compactedBlocksReadable, clock);
+        this.traces =
+                new TraceLookup(
+                        queue,
+                        stores.indexes.blocks().pins(),
+                        stores.compactedBlocksReadable,
+                        clock);
     }
 
     /** The traces that match, in the order of the search. */
-    public SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
+    public SearchAnswer search(
+            QueryContext query, SearchTask task, PartialResultListener<SearchAnswer> partial)
             throws InterruptedException {
         return answer(
                 query,
@@ -96,7 +103,7 @@ public final class QueryFrontend {
             QueryContext query,
             SearchTask task,
             SearchPage page,
-            PartialAnswers<SearchAnswer> partial)
+            PartialResultListener<SearchAnswer> partial)
             throws InterruptedException {
         return answer(query, session -> new SearchRun(session, task, page, partial).run(true));
     }
@@ -104,8 +111,7 @@ public final class QueryFrontend {
     /** Builds a response from several queries, which all see the same snapshot of the data. */
     public <T> T withSubqueries(QueryContext query, Subqueries.Answering<T> answering)
             throws InterruptedException {
-        return answer(
-                query, session -> answering.answer(new Subqueries(session, traces, joins)));
+        return answer(query, session -> answering.answer(new Subqueries(session, traces, joins)));
     }
 
     /** The series of a metrics query. */
@@ -113,10 +119,12 @@ public final class QueryFrontend {
             QueryContext query,
             SeriesTask task,
             int maxSeries,
-            PartialAnswers<MetricsAnswer> partial)
+            PartialResultListener<MetricsAnswer> partial)
             throws InterruptedException {
         MetricsAnswer answer =
-                answer(query, session -> new SeriesMerger(session, task, maxSeries).answer(partial));
+                answer(
+                        query,
+                        session -> new SeriesMerger(session, task, maxSeries).answer(partial));
         query.caller().report(answer.caveats());
         return answer;
     }
@@ -126,18 +134,26 @@ public final class QueryFrontend {
      *
      * @param <C> what collects it
      */
-    public record TagAnswer<C>(C found, QueryWork work) {}
+    public record TagAnswer<C>(C found, QueryWorkStats work) {}
 
     /** Keys of attributes. They are limited if too many blocks would have to be scanned. */
     public TagAnswer<TagNames> tagNames(
-            QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
+            QueryContext query,
+            TagNamesTask task,
+            PartialResultListener<TagAnswer<TagNames>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ReadPlanner.DEFAULT, partial));
+        return answer(
+                query,
+                session ->
+                        TagMerger.answer(
+                                session, TagMerger.of(task), ReadPlanner.DEFAULT, partial));
     }
 
     /** Values of a tag. They are limited if too many blocks would have to be scanned. */
     public TagAnswer<TagValues> tagValues(
-            QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
+            QueryContext query,
+            TagValuesTask task,
+            PartialResultListener<TagAnswer<TagValues>> partial)
             throws InterruptedException {
         return tagValues(query, task, ReadPlanner.DEFAULT, partial);
     }
@@ -146,7 +162,7 @@ public final class QueryFrontend {
             QueryContext query,
             TagValuesTask task,
             ReadPlanner planner,
-            PartialAnswers<TagAnswer<TagValues>> partial)
+            PartialResultListener<TagAnswer<TagValues>> partial)
             throws InterruptedException {
         return answer(
                 query, session -> TagMerger.answer(session, TagMerger.of(task), planner, partial));
@@ -157,7 +173,7 @@ public final class QueryFrontend {
      * is at most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest
      * pages}.
      */
-    public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
+    public TraceAnswer findTrace(QueryContext query, TraceByIdQuery trace, SpanFilter filter)
             throws InterruptedException {
         return answer(query, session -> traces.find(session, trace, filter));
     }
@@ -166,19 +182,20 @@ public final class QueryFrontend {
      * A whole trace in the form in which it is stored, for a pin; empty if it exceeds {@link
      * #maxWholeTraceBytes}.
      */
-    public Optional<TracesData> copyTrace(QueryContext query, TraceQuery trace)
+    public Optional<TracesData> copyTrace(QueryContext query, TraceByIdQuery trace)
             throws InterruptedException {
         return answer(query, session -> traces.copy(session, trace));
     }
 
     /** Several whole traces, as {@link TraceLookup#findAll}. */
-    public Optional<List<TracesData>> findTraces(QueryContext query, TraceIds ids, long maxTraceBytes) throws InterruptedException {
+    public Optional<List<TracesData>> findTraces(
+            QueryContext query, TraceIds ids, long maxTraceBytes) throws InterruptedException {
         return answer(query, session -> traces.findAll(session, ids, maxTraceBytes));
     }
 
     /** The outline of a trace, as {@link TraceLookup#outline}. */
     public TraceLookup.Outlined outline(
-            QueryContext query, TraceQuery trace, SpanFilter filter, int maxSpans)
+            QueryContext query, TraceByIdQuery trace, SpanFilter filter, int maxSpans)
             throws InterruptedException {
         return answer(query, session -> traces.outline(session, trace, filter, maxSpans));
     }

@@ -9,7 +9,7 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryTimeoutException;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.QueueFullException;
 
@@ -44,7 +44,7 @@ final class QueryJournal {
      * @param failure what went wrong; null if it was answered
      * @param again jobs that were done again
      */
-    void ended(QueryContext query, QueryWork work, int again, Throwable failure) {
+    void ended(QueryContext query, QueryWorkStats work, int again, Throwable failure) {
         QueryFrontendConfig.Slo slo = objective(query.operation());
         boolean fast = isFast(query, work, slo);
         boolean clientsFault =
@@ -105,7 +105,7 @@ final class QueryJournal {
         };
     }
 
-    private static boolean isFast(QueryContext query, QueryWork work, QueryFrontendConfig.Slo slo) {
+    private static boolean isFast(QueryContext query, QueryWorkStats work, QueryFrontendConfig.Slo slo) {
         if (slo.durationSlo().isZero() && slo.throughputBytesSlo() == 0) {
             return true;
         }

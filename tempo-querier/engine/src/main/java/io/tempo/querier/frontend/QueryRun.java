@@ -4,22 +4,22 @@ import com.google.common.base.Throwables;
 
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.ResultBuffer.Position;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryTimeoutException;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.LostJobException;
-import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobTooLargeException;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.QuerierAffinity;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,7 +48,7 @@ import java.util.stream.IntStream;
  * room. All of these must hold:
  *
  * <ol>
- *   <li>the {@link RampUp} has released it, and the {@link Merger} still needs it;
+ *   <li>the {@link JobRampUp} has released it, and the {@link ResultMerger} still needs it;
  *   <li>fewer than {@link Plan#concurrency} jobs are under way, and a querier has a free slot;
  *   <li>the memory pool has room for a result like the largest so far, or the merger waits for this
  *       very job.
@@ -57,17 +57,18 @@ import java.util.stream.IntStream;
  * <p><b>A job runs again</b>, before new ones and under rules 2 and 3, when:
  *
  * <ul>
- *   <li>its querier found data unreadable: on another querier, up to {@link Plan#attempts} times
- *       in all;
+ *   <li>its querier found data unreadable: on another querier, up to {@link Plan#attempts} times in
+ *       all;
  *   <li>its querier was lost: likewise, but only losses count, since the last one fails the query;
- *   <li>its querier returned it, or its result was larger than the room for it: any number of times;
+ *   <li>its querier returned it, or its result was larger than the room for it: any number of
+ *       times;
  *   <li>it is too large for the partitions that share it: as several smaller jobs.
  * </ul>
  *
  * <p>Work is also repeated elsewhere: by a querier whose job gave up its memory, by {@link
  * QuerySession} after a block was deleted or a cached result fell short, by {@link
  * io.tempo.querier.job.StoredSections}, and by {@link SearchRun}. Each is counted with {@link
- * JobWork#ranAgain}.
+ * JobWorkStats#ranAgain}.
  *
  * <p>Any other failure ends the run. This object's lock guards the fields; the queue is only called
  * without it. Thread-safe; {@link #await} is for one thread.
@@ -79,14 +80,16 @@ final class QueryRun implements JobQueue.Source {
     /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A free querier gets the first of this many jobs that prefers it, or else the first of all. */
+    /**
+     * A free querier gets the first of this many jobs that prefers it, or else the first of all.
+     */
     private static final int LOOK_AHEAD = 128;
 
     private static final String DIVIDED = "the job was divided among its partitions";
 
     private final JobQueue queue;
     private final QueryContext query;
-    private final Explanation explanation;
+    private final ExplainListener explanation;
     private final QueryAccount account;
     private final ResultBuffer results;
     private final Set<Attempt> underWay = new HashSet<>();
@@ -112,7 +115,7 @@ final class QueryRun implements JobQueue.Source {
     private int jobs;
     private int completed;
     private int retried;
-    private JobWork work = JobWork.NONE;
+    private JobWorkStats work = JobWorkStats.NONE;
 
     /**
      * What to do.
@@ -125,14 +128,14 @@ final class QueryRun implements JobQueue.Source {
      */
     record Plan(
             List<PlannedJob> jobs,
-            Merger merger,
+            ResultMerger merger,
             Function<PlannedJob, Optional<Supplier<JobResult>>> finished,
             int concurrency,
             int attempts,
             Predicate<UUID> incomplete) {}
 
     /** How far a run is. */
-    record Progress(int jobs, int completedJobs, JobWork work) {}
+    record Progress(int jobs, int completedJobs, JobWorkStats work) {}
 
     /** A run that has not begun. */
     QueryRun(Plan plan, JobQueue queue, QueryContext query, QueryAccount account) {
@@ -140,7 +143,12 @@ final class QueryRun implements JobQueue.Source {
     }
 
     /** A run whose jobs are reported to another explanation than the query's. */
-    QueryRun(Plan plan, JobQueue queue, QueryContext query, Explanation explanation, QueryAccount account) {
+    QueryRun(
+            Plan plan,
+            JobQueue queue,
+            QueryContext query,
+            ExplainListener explanation,
+            QueryAccount account) {
         this.explanation = explanation;
         this.plan = plan;
         this.queue = queue;
@@ -190,10 +198,18 @@ final class QueryRun implements JobQueue.Source {
 
     @Override
     public synchronized int waitingJobs() {
-        return stopped ? 0 : Math.max(0, Math.min(released - next + waiting.size() + again.size(), plan.concurrency() - underWay.size()));
+        return stopped
+                ? 0
+                : Math.max(
+                        0,
+                        Math.min(
+                                released - next + waiting.size() + again.size(),
+                                plan.concurrency() - underWay.size()));
     }
 
-    /** Passes the released jobs that need no querier, and adds the next one; false if none is left. */
+    /**
+     * Passes the released jobs that need no querier, and adds the next one; false if none is left.
+     */
     private boolean addWaiting() {
         while (next < released) {
             Position position = new Position(next++, 0);
@@ -207,7 +223,7 @@ final class QueryRun implements JobQueue.Source {
                 return true;
             }
             query.started();
-            Reservation none = account.reserve(MemoryCategory.RESULT);
+            MemoryReservation none = account.reserve(MemoryCategory.RESULT);
             results.add(new ResultBuffer.Entry(position, job, result.get(), none));
             notifyAll();
         }
@@ -232,7 +248,7 @@ final class QueryRun implements JobQueue.Source {
         private final PlannedJob job;
         private final int number;
         private final Set<JobQueue.Connection> tried;
-        private final Reservation resultMemory = account.reserve(MemoryCategory.RESULT);
+        private final MemoryReservation resultMemory = account.reserve(MemoryCategory.RESULT);
         private final OptionalLong affinity;
         private Runnable onCancel = () -> {};
 
@@ -244,7 +260,7 @@ final class QueryRun implements JobQueue.Source {
             this.job = job;
             this.number = number;
             this.tried = tried;
-            this.affinity = Affinity.of(job.job());
+            this.affinity = QuerierAffinity.of(job.job());
         }
 
         boolean suits(JobQueue.Room room) {
@@ -285,7 +301,7 @@ final class QueryRun implements JobQueue.Source {
             } else if (!result.work().unreadable().isEmpty() && number < plan.attempts()) {
                 repeat(number + 1, "data was unreadable");
             } else if (resultMemory.trySet(bytes) || results.isNext(position, job)) {
-                Reservation kept = account.reserve(MemoryCategory.RESULT);
+                MemoryReservation kept = account.reserve(MemoryCategory.RESULT);
                 resultMemory.close();
                 kept.force(bytes);
                 results.add(new ResultBuffer.Entry(position, job, () -> result, kept));
@@ -297,28 +313,26 @@ final class QueryRun implements JobQueue.Source {
 
         @Override
         public void fail(Throwable cause) {
-            end(
-                    () -> {
-                        if (job().isSplittable() && cause instanceof SplitJobException split) {
-                            runAgain(job.split(split.partitionsPerJob()), number, Set.of(), DIVIDED);
-                        } else if (job().isSplittable() && cause instanceof AnswerTooLargeException) {
-                            runAgain(job.split(1), number, Set.of(), DIVIDED);
-                        } else {
-                            endRun(cause);
-                        }
-                    });
+            end(() -> {
+                if (job().isSplittable() && cause instanceof JobTooLargeException split) {
+                    runAgain(job.split(split.partitionsPerJob()), number, Set.of(), DIVIDED);
+                } else if (job().isSplittable() && cause instanceof AnswerTooLargeException) {
+                    runAgain(job.split(1), number, Set.of(), DIVIDED);
+                } else {
+                    endRun(cause);
+                }
+            });
         }
 
         @Override
         public void lost(String reason) {
-            end(
-                    () -> {
-                        if (++losses < plan.attempts()) {
-                            repeat(number + 1, "the querier was lost");
-                        } else {
-                            endRun(new LostJobException(losses, reason));
-                        }
-                    });
+            end(() -> {
+                if (++losses < plan.attempts()) {
+                    repeat(number + 1, "the querier was lost");
+                } else {
+                    endRun(new LostJobException(losses, reason));
+                }
+            });
         }
 
         @Override
@@ -345,7 +359,10 @@ final class QueryRun implements JobQueue.Source {
         }
 
         private void runAgain(
-                List<PlannedJob> parts, int attempt, Set<JobQueue.Connection> avoided, String reason) {
+                List<PlannedJob> parts,
+                int attempt,
+                Set<JobQueue.Connection> avoided,
+                String reason) {
             work = work.ranAgain(reason);
             jobs += parts.size() - 1;
             int following = position.following() + job.pieces();
@@ -418,9 +435,12 @@ final class QueryRun implements JobQueue.Source {
      * @throws MemoryRefusedException if the query was ended for lack of memory
      * @throws BlocksGoneException if blocks were deleted before they were read
      */
-    void await(JobQueue.Admission admission, BiConsumer<PlannedJob, JobResult> merge, Runnable progressed)
+    void await(
+            JobQueue.Admission admission,
+            BiConsumer<PlannedJob, JobResult> merge,
+            Runnable progressed)
             throws InterruptedException {
-        RampUp rampUp = plan.merger().rampUp(plan.jobs());
+        JobRampUp rampUp = plan.merger().rampUp(plan.jobs());
         int planned = plan.jobs().size();
         long widenAt = System.nanoTime() + rampUp.patience().toNanos();
         admission.add(this);
@@ -428,7 +448,8 @@ final class QueryRun implements JobQueue.Source {
             while (!isDrained(planned)) {
                 release(Math.min(rampUp.released(), planned));
                 long patience = released < planned ? widenAt - System.nanoTime() : Long.MAX_VALUE;
-                ResultBuffer.Entry entry = patience > 0 ? take(Math.min(patience, REPORT_NANOS)) : null;
+                ResultBuffer.Entry entry =
+                        patience > 0 ? take(Math.min(patience, REPORT_NANOS)) : null;
                 if (entry != null) {
                     merge(entry, merge);
                     rampUp.merged(entry.job());
@@ -485,7 +506,7 @@ final class QueryRun implements JobQueue.Source {
     }
 
     private void merge(ResultBuffer.Entry entry, BiConsumer<PlannedJob, JobResult> merge) {
-        try (Reservation _ = entry.memory()) {
+        try (MemoryReservation _ = entry.memory()) {
             JobResult result = entry.result().get();
             count(result.work());
             merge.accept(entry.job(), result);
@@ -493,7 +514,7 @@ final class QueryRun implements JobQueue.Source {
         }
     }
 
-    private synchronized void count(JobWork done) {
+    private synchronized void count(JobWorkStats done) {
         work = work.plus(done);
         unreadable.addAll(done.unreadable());
         completed += done.unreadable().isEmpty() ? 1 : 0;
@@ -501,7 +522,12 @@ final class QueryRun implements JobQueue.Source {
 
     /** Whether the first so many jobs have all succeeded, and are merged. */
     private synchronized boolean isDrained(int count) {
-        return failure == null && next == count && waiting.isEmpty() && underWay.isEmpty() && again.isEmpty() && results.isEmpty();
+        return failure == null
+                && next == count
+                && waiting.isEmpty()
+                && underWay.isEmpty()
+                && again.isEmpty()
+                && results.isEmpty();
     }
 
     /**

@@ -9,17 +9,17 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
 import io.tempo.core.memory.QueryMemory;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.Caveats;
-import io.tempo.core.tasks.Checkpoint;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.core.tasks.CancellationPoint;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexJobs;
@@ -27,7 +27,7 @@ import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.QueueFullException;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.PluginTask;
 import io.tempo.querier.job.SearchTask;
@@ -35,7 +35,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.sources.SourceOpener;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -58,17 +58,17 @@ public final class QuerySession implements AutoCloseable {
     /** How often a query begins, at most, because blocks were deleted before it had read them. */
     private static final int MOST_BEGINNINGS = 5;
 
-    private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWork.NONE);
+    private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWorkStats.NONE);
 
     private final QueryContext query;
     private final Services services;
     private final SourceOpener opener;
     private final JobQueue.Admission admission;
     private final QueryAccount account;
-    private final Reservation answerMemory;
-    private final Reservation planMemory;
+    private final MemoryReservation answerMemory;
+    private final MemoryReservation planMemory;
     private final SessionIndexJobs indexJobs;
-    private final List<Sources> sources = new ArrayList<>();
+    private final List<TenantSources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
     private final TreeSet<String> overBudget = new TreeSet<>();
     private final Set<UUID> notDeleted = new HashSet<>();
@@ -133,7 +133,7 @@ public final class QuerySession implements AutoCloseable {
     static <T> T answer(QueryContext query, Services services, Answering<T> answering)
             throws InterruptedException {
         try (QuerySession session = new QuerySession(query, services)) {
-            return Checkpoint.during(query::check, () -> session.answer(answering));
+            return CancellationPoint.during(query::check, () -> session.answer(answering));
         }
     }
 
@@ -159,7 +159,7 @@ public final class QuerySession implements AutoCloseable {
         missing.clear();
         overBudget.clear();
         noted = Caveats.NONE;
-        ended = new QueryRun.Progress(0, 0, JobWork.NONE.plusSteps(ended.work().steps()));
+        ended = new QueryRun.Progress(0, 0, JobWorkStats.NONE.plusSteps(ended.work().steps()));
         ranAgain(reason);
         beginnings++;
     }
@@ -172,11 +172,11 @@ public final class QuerySession implements AutoCloseable {
     }
 
     private void closeSources() {
-        sources.forEach(Sources::close);
+        sources.forEach(TenantSources::close);
         sources.clear();
     }
 
-    public List<Sources> sources() {
+    public List<TenantSources> sources() {
         return sources;
     }
 
@@ -189,7 +189,9 @@ public final class QuerySession implements AutoCloseable {
         return openedNanos;
     }
 
-    /** Returns all sources of the tenants: blocks, spans in memory, and partitions of the span log. */
+    /**
+     * Returns all sources of the tenants: blocks, spans in memory, and partitions of the span log.
+     */
     public List<SourceSlice> slices() throws InterruptedException {
         if (slices == null) {
             slices = new SessionSplitContext(this).listSources(0);
@@ -249,7 +251,8 @@ public final class QuerySession implements AutoCloseable {
                         sources,
                         task,
                         selection::isScanned,
-                        services.cache::blocksOfResult, targetBytes(task),
+                        services.cache::blocksOfResult,
+                        targetBytes(task),
                         services.queue.scanSlots())
                 .stream()
                 .flatMap(job -> selection.cut(job).stream())
@@ -259,13 +262,14 @@ public final class QuerySession implements AutoCloseable {
     /** Jobs on recent data, for traces of which spans have arrived since a moment. */
     List<PlannedJob> arrivals(SearchTask task) {
         List<PlannedJob> jobs = new ArrayList<>();
-        for (Sources each : sources) {
-            Sources.Arrivals arrivals = each.since(task.since());
+        for (TenantSources each : sources) {
+            TenantSources.Arrivals arrivals = each.since(task.since());
             jobs.addAll(
                     JobPlanner.plan(
                             List.of(arrivals.places()),
                             task.among(arrivals.traces()),
-                            targetBytes(task), services.queue.scanSlots()));
+                            targetBytes(task),
+                            services.queue.scanSlots()));
         }
         return jobs;
     }
@@ -292,15 +296,19 @@ public final class QuerySession implements AutoCloseable {
     }
 
     /** Runs as many jobs at a time as is configured for the kind of their task. */
-    public void run(Task<?> task, List<PlannedJob> jobs, Merger merger) throws InterruptedException {
+    public void run(Task<?> task, List<PlannedJob> jobs, ResultMerger merger)
+            throws InterruptedException {
         run(task, jobs, merger, _ -> {});
     }
 
     /** Runs jobs in the same way, and calls {@code progressed} as {@link QueryRun#await} does. */
-    void run(Task<?> task, List<PlannedJob> jobs, Merger merger, Consumer<QueryRun> progressed)
+    void run(
+            Task<?> task, List<PlannedJob> jobs, ResultMerger merger, Consumer<QueryRun> progressed)
             throws InterruptedException {
         int concurrency =
-                counts(task) ? config().metrics().concurrentJobs() : config().search().concurrentJobs();
+                counts(task)
+                        ? config().metrics().concurrentJobs()
+                        : config().search().concurrentJobs();
         run(jobs, merger, concurrency, progressed);
     }
 
@@ -311,12 +319,16 @@ public final class QuerySession implements AutoCloseable {
      * @param progressed as for {@link QueryRun#await}
      */
     private void run(
-            List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
+            List<PlannedJob> jobs,
+            ResultMerger merger,
+            int concurrency,
+            Consumer<QueryRun> progressed)
             throws InterruptedException {
         CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
         int attempts = Math.max(1, config().maxRetries());
         run(
-                new QueryRun.Plan(jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
+                new QueryRun.Plan(
+                        jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
                 cached,
                 progressed);
         List<PlannedJob> again = cached.insufficient();
@@ -324,14 +336,20 @@ public final class QuerySession implements AutoCloseable {
             ranAgain("a cached result had too few traces");
             run(
                     new QueryRun.Plan(
-                            again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
+                            again,
+                            merger,
+                            _ -> Optional.empty(),
+                            concurrency,
+                            attempts,
+                            this::isIncomplete),
                     cached,
                     progressed);
         }
     }
 
     /** Runs jobs that ask for traces by their ids, or that prepare or complete a search. */
-    public void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
+    public void runInOrder(List<PlannedJob> jobs, ResultMerger results)
+            throws InterruptedException {
         if (jobs.isEmpty()) {
             return;
         }
@@ -347,10 +365,18 @@ public final class QuerySession implements AutoCloseable {
      * Runs index jobs. They are left out of the query's progress and of {@code explain}, whose jobs
      * tell how much of the data is scanned.
      */
-    void runUncounted(List<PlannedJob> jobs, int concurrency, Merger results) throws InterruptedException {
+    void runUncounted(List<PlannedJob> jobs, int concurrency, ResultMerger results)
+            throws InterruptedException {
         int attempts = Math.max(1, config().maxRetries());
-        QueryRun.Plan plan = new QueryRun.Plan(jobs, results, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete);
-        QueryRun run = new QueryRun(plan, services.queue, query, Explanation.NONE, account);
+        QueryRun.Plan plan =
+                new QueryRun.Plan(
+                        jobs,
+                        results,
+                        _ -> Optional.empty(),
+                        concurrency,
+                        attempts,
+                        this::isIncomplete);
+        QueryRun run = new QueryRun(plan, services.queue, query, ExplainListener.NONE, account);
         try {
             run.await(admission, results::merge, () -> {});
         } finally {
@@ -391,7 +417,7 @@ public final class QuerySession implements AutoCloseable {
 
     /** Notes for {@code explain} that work is repeated. */
     void ranAgain(String reason) {
-        ended = plus(ended, new QueryRun.Progress(0, 0, JobWork.NONE.ranAgain(reason)));
+        ended = plus(ended, new QueryRun.Progress(0, 0, JobWorkStats.NONE.ranAgain(reason)));
     }
 
     /** Notes something that the answer is without. */
@@ -405,7 +431,7 @@ public final class QuerySession implements AutoCloseable {
      * @param jobs planned but not run; they count as not completed
      */
     void leftOut(int jobs, String reason) {
-        ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWork.NONE));
+        ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWorkStats.NONE));
         overBudget.add(reason);
     }
 
@@ -465,11 +491,12 @@ public final class QuerySession implements AutoCloseable {
     /** Says how much memory the lists of traces in the query's jobs take. */
     void holdPlan(long bytes) {
         if (!planMemory.awaitAnswer(bytes, query::check)) {
-            throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
+            throw MemoryRefusedException.overloaded(
+                    "there is no memory for the ids of split traces");
         }
     }
 
-    /** The {@link JobWork#steps} of the runs that have ended. */
+    /** The {@link JobWorkStats#steps} of the runs that have ended. */
     Map<String, Integer> steps() {
         return ended.work().steps();
     }
@@ -480,13 +507,13 @@ public final class QuerySession implements AutoCloseable {
     }
 
     /** What was done so far. */
-    QueryWork work() {
+    QueryWorkStats work() {
         QueryRun.Progress all = running == null ? ended : plus(ended, running.progress());
         TreeSet<String> unreadable = new TreeSet<>(missing);
         sources.forEach(s -> unreadable.addAll(s.missing()));
         unreadable.addAll(all.work().unreadable());
         Caveats caveats = new Caveats(List.copyOf(unreadable), List.copyOf(overBudget), List.of());
-        return new QueryWork(
+        return new QueryWorkStats(
                 // In Tempo's searches and tag lists, an unfinished job is the only sign of that.
                 Math.max(all.jobs(), all.completedJobs() + (caveats.equals(Caveats.NONE) ? 0 : 1)),
                 all.completedJobs(),
@@ -502,7 +529,7 @@ public final class QuerySession implements AutoCloseable {
     /** In one form or another the answer is in memory until the client has it. */
     private void releaseAnswer() {
         // Only the reservation outlives the session.
-        Reservation memory = answerMemory;
+        MemoryReservation memory = answerMemory;
         if (failure == null) {
             query.answered().whenComplete((_, _) -> memory.close());
         } else {
@@ -513,7 +540,7 @@ public final class QuerySession implements AutoCloseable {
     @Override
     public void close() {
         try {
-            QueryWork work = work();
+            QueryWorkStats work = work();
             query.caller().report(work.caveats().plus(noted));
             query.usedMemory(account.peakBytes());
             query.explanation().ended(query, work);

@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import io.tempo.core.memory.Reservation;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 
@@ -41,7 +41,10 @@ final class ResultBuffer {
 
     /** A result. Whoever takes it closes its reservation. */
     record Entry(
-            Position position, PlannedJob job, Supplier<JobResult> result, Reservation memory) {}
+            Position position,
+            PlannedJob job,
+            Supplier<JobResult> result,
+            MemoryReservation memory) {}
 
     ResultBuffer(List<PlannedJob> jobs, boolean inOrder) {
         this.pending = jobs.stream().mapToInt(PlannedJob::pieces).toArray();

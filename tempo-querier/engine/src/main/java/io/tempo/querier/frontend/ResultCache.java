@@ -18,7 +18,7 @@ import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TaskKey;
@@ -65,21 +65,21 @@ public final class ResultCache {
      */
     private record Data(List<BlockIdentity> blocks, int fromRowGroup, int toRowGroup) {
 
-        static Data of(Scope scope) {
+        static Data of(JobScope scope) {
             return switch (scope) {
-                case Scope.LocalBlock(BlockPart part, int from, int to) ->
+                case JobScope.LocalBlock(BlockPart part, int from, int to) ->
                         new Data(List.of(part.meta().identity()), from, to);
-                case Scope.StoredBlock(BlockMeta meta, int from, int to, _) ->
+                case JobScope.StoredBlock(BlockMeta meta, int from, int to, _) ->
                         new Data(List.of(meta.identity()), from, to);
-                case Scope.Places places -> new Data(identities(places.blocks()), 0, 0);
-                case Scope.Shares all ->
+                case JobScope.Places places -> new Data(identities(places.blocks()), 0, 0);
+                case JobScope.Shares all ->
                         new Data(
                                 all.shares().stream()
                                         .flatMap(share -> of(share.source()).blocks.stream())
                                         .toList(),
                                 0,
                                 0);
-                case Scope.Live _, Scope.Partitions _ ->
+                case JobScope.Live _, JobScope.Partitions _ ->
                         throw new IllegalArgumentException("recent data is not cached");
             };
         }
@@ -207,15 +207,15 @@ public final class ResultCache {
     /** A result holds only for the traces that its job had; a digest stands for their ids. */
     private static TaskKey queryOf(Job job) {
         TaskKey query = taskKeyOf(job).orElseThrow();
-        if (job.scope() instanceof Scope.StoredBlock block
+        if (job.scope() instanceof JobScope.StoredBlock block
                 && !block.stripes().equals(Stripes.ALL)) {
             query = TaskKey.of(query, block.stripes());
         }
-        if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
+        if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof JobScope.Shares)) {
             return query;
         }
         Hasher traces = Hashing.sha256().newHasher().putBytes(job.subset().without().toBytes());
-        if (job.scope() instanceof Scope.Shares all) {
+        if (job.scope() instanceof JobScope.Shares all) {
             for (SourceSlice share : all.shares()) {
                 traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
             }
@@ -245,12 +245,15 @@ public final class ResultCache {
     }
 
     /** A local block shares its results with a stored copy of the same identity. */
-    private static boolean isOfBlocks(Scope scope) {
+    private static boolean isOfBlocks(JobScope scope) {
         return switch (scope) {
-            case Scope.Shares all ->
+            case JobScope.Shares all ->
                     all.shares().stream().allMatch(share -> isOfBlocks(share.source()));
-            case Scope.LocalBlock _ -> true;
-            case Scope.StoredBlock _, Scope.Places _, Scope.Live _, Scope.Partitions _ ->
+            case JobScope.LocalBlock _ -> true;
+            case JobScope.StoredBlock _,
+                    JobScope.Places _,
+                    JobScope.Live _,
+                    JobScope.Partitions _ ->
                     scope.isStored();
         };
     }

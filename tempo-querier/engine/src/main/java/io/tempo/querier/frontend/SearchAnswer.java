@@ -1,7 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.search.TraceMatch;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 
 import java.util.List;
 import java.util.Optional;
@@ -15,4 +15,4 @@ import java.util.Optional;
  * @param next the page after this one; empty if it is the last, or is not complete yet
  */
 public record SearchAnswer(
-        List<TraceMatch> traces, QueryWork work, long moment, Optional<SearchPage> next) {}
+        List<TraceMatch> traces, QueryWorkStats work, long moment, Optional<SearchPage> next) {}

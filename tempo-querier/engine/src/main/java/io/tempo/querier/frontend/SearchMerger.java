@@ -5,13 +5,13 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.traceql.engine.LiteralSearch;
-import io.tempo.querier.frontend.split.FailingFragments;
+import io.tempo.querier.frontend.split.NonMatchingFragments;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Set;
  * Merges the results of a search's jobs, and keeps the traces that come first in the requested
  * order.
  */
-final class SearchMerger implements Merger {
+final class SearchMerger implements ResultMerger {
 
     /** Jobs on stored data that a search for the newest traces begins with. */
     private static final int NEWEST_JOBS = 2;
@@ -29,15 +29,15 @@ final class SearchMerger implements Merger {
     private final SearchTask task;
     private final TopTraces top;
     private final DeferredMatches deferred;
-    private final SeenMoment seen;
-    private final FailingFragments failing = new FailingFragments();
+    private final SearchWatermark seen;
+    private final NonMatchingFragments failing = new NonMatchingFragments();
     private final Set<TraceId> ofLiveStores = new HashSet<>();
 
-    SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
+    SearchMerger(SearchTask task, TopTraces top, List<TenantSources> sources) {
         this.task = task;
         this.top = top;
         this.deferred = new DeferredMatches(task, top);
-        this.seen = new SeenMoment(sources);
+        this.seen = new SearchWatermark(sources);
     }
 
     @Override
@@ -46,7 +46,7 @@ final class SearchMerger implements Merger {
         deferred.add(job, found.traces()).forEach(top::add);
         seen.add(job.job().scope(), found);
         failing.add(job.job(), found.failing());
-        if (job.job().scope() instanceof Scope.Partitions) {
+        if (job.job().scope() instanceof JobScope.Partitions) {
             found.traces().forEach(trace -> ofLiveStores.add(trace.traceId()));
         }
     }
@@ -73,7 +73,7 @@ final class SearchMerger implements Merger {
 
     /** The jobs on the newest data often have enough traces. */
     @Override
-    public RampUp rampUp(List<PlannedJob> jobs) {
+    public JobRampUp rampUp(List<PlannedJob> jobs) {
 
         int ofAnyTime =
                 (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
@@ -93,9 +93,9 @@ final class SearchMerger implements Merger {
                         .count();
         // A word or a pattern is mostly rare, and takes long to scan for.
         boolean seeksText = LiteralSearch.of(task.fragmentFilters()).isPresent();
-        return new RampUp(
+        return new JobRampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
-                seeksText ? RampUp.PATIENCE : RampUp.LONG_PATIENCE,
+                seeksText ? JobRampUp.PATIENCE : JobRampUp.LONG_PATIENCE,
                 job -> job.job().scope().isStored() && job.startNanos() <= until,
                 () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
     }

@@ -16,7 +16,7 @@ import java.util.Set;
  * Says where a page of a search's results begins.
  *
  * <p>The fragments of a trace may be too far apart in time to be joined. Such a trace is returned
- * on the page that has its first matching fragment, and {@link WholeTraces} recognizes its other
+ * on the page that has its first matching fragment, and {@link MatchCompleter} recognizes its other
  * fragments on later pages. So as long as the blocks stay the same, the next page only needs to
  * know the last trace's position in the order. But compaction may join the fragments between two
  * pages, which gives the trace an earlier start and a longer duration. The page therefore also

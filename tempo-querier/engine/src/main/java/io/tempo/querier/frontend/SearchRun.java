@@ -15,8 +15,8 @@ import io.tempo.core.search.TracePosition;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.split.SplitTraces;
 import io.tempo.querier.job.IndexQuery;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.JoinStrategy;
@@ -38,9 +38,9 @@ import java.util.stream.Stream;
  *
  * <p>Most searches test single spans and want the newest traces. A trace then matches if one of its
  * fragments does, and the trace cannot start later than that fragment. So these searches scan
- * fragments, and {@link WholeTraces} fetches the remaining spans only for the few newest traces. If
- * a completed trace no longer matches or turns out to be older, the search continues from where it
- * stopped. After two such rounds, it switches to joining split traces before the scan, unless it
+ * fragments, and {@link MatchCompleter} fetches the remaining spans only for the few newest traces.
+ * If a completed trace no longer matches or turns out to be older, the search continues from where
+ * it stopped. After two such rounds, it switches to joining split traces before the scan, unless it
  * reads only a subset of the row groups. All other searches find and join the {@link SplitTraces}
  * before they scan.
  */
@@ -57,8 +57,8 @@ final class SearchRun {
     private final QuerySession session;
     private final SearchTask asked;
     private final SearchPage page;
-    private final PartialAnswers<SearchAnswer> partial;
-    private final WholeTraces wholeTraces;
+    private final PartialResultListener<SearchAnswer> partial;
+    private final MatchCompleter wholeTraces;
     private final TraceOrder order;
 
     /** The plan of each round so far. */
@@ -78,12 +78,12 @@ final class SearchRun {
             QuerySession session,
             SearchTask asked,
             SearchPage page,
-            PartialAnswers<SearchAnswer> partial) {
+            PartialResultListener<SearchAnswer> partial) {
         this.session = session;
         this.asked = asked;
         this.page = page;
         this.partial = partial;
-        this.wholeTraces = new WholeTraces(session, asked, page.after());
+        this.wholeTraces = new MatchCompleter(session, asked, page.after());
         this.order = asked.order();
 
         this.capacity = Ints.saturatedCast((long) asked.limits().traces() + page.shown().size());
@@ -197,7 +197,7 @@ final class SearchRun {
                 .narrow(selection, new IndexQuery.Match(task.window(), value, true, false));
         return JobPlanner.plan(session.sources(), task, 1, 1).stream()
                 .filter(job ->
-                        job.job().scope() instanceof Scope.StoredBlock block
+                        job.job().scope() instanceof JobScope.StoredBlock block
                                 && selection.isIndexed(block.meta()))
                 .flatMap(job -> selection.cut(job).stream())
                 .limit(MAX_EXACT_JOBS);

@@ -26,7 +26,7 @@ import io.tempo.querier.plan.JoinStrategy;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.TraceQlPlan;
 import io.tempo.querier.plan.WeightedScans;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  * remaining data, and adds up the series. Results are added in a fixed order, since the order
  * affects the rounding of floating-point sums.
  */
-final class SeriesMerger implements Merger {
+final class SeriesMerger implements ResultMerger {
 
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
@@ -78,7 +78,7 @@ final class SeriesMerger implements Merger {
      * Answers the query. With a limit on series, groups that exceed the memory are counted in
      * slices.
      */
-    MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+    MetricsAnswer answer(PartialResultListener<MetricsAnswer> partial) throws InterruptedException {
         try {
             count(partial);
             return finish(0, true);
@@ -114,7 +114,7 @@ final class SeriesMerger implements Merger {
             sample = Optional.empty();
             warningsOfSample.clear();
             try {
-                count(PartialAnswers.unwanted());
+                count(PartialResultListener.unwanted());
             } catch (SeriesLimitException | AnswerTooLargeException e) {
                 if (!task.plan().canHaveFewerGroups()) {
                     throw e;
@@ -175,7 +175,7 @@ final class SeriesMerger implements Merger {
     }
 
     /** Asks the rollups, and scans what they cannot answer. */
-    private void count(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+    private void count(PartialResultListener<MetricsAnswer> partial) throws InterruptedException {
 
         BlockSelection selection = session.selector().all(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
@@ -192,7 +192,7 @@ final class SeriesMerger implements Merger {
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
         Bounds times = new Bounds(task.startNanos(), task.endNanos());
-        List<Sources> duplicates =
+        List<TenantSources> duplicates =
                 task.needsWholeTraces() ? List.of() : DuplicateSources.find(session, times);
         boolean knewOfRecent = DuplicateSources.areRecentMarked(session);
         sample =
@@ -205,7 +205,7 @@ final class SeriesMerger implements Merger {
         TraceQlPlan plan = ReadPlanner.DEFAULT.metrics(task, scans, sample, !duplicates.isEmpty());
         List<PlannedJob> jobs = plan.scans();
         if (plan.join() != JoinStrategy.Simple.NONE) {
-            List<Sources> joined =
+            List<TenantSources> joined =
                     plan.join() == JoinStrategy.Simple.DUPLICATES ? duplicates : session.sources();
             Optional<List<PlannedJob>> withJoins = withJoins(jobs, answered, joined, partial);
             if (withJoins.isEmpty()) {
@@ -278,8 +278,8 @@ final class SeriesMerger implements Merger {
     private Optional<List<PlannedJob>> withJoins(
             List<PlannedJob> scans,
             Predicate<BlockMeta> answered,
-            List<Sources> joined,
-            PartialAnswers<MetricsAnswer> partial)
+            List<TenantSources> joined,
+            PartialResultListener<MetricsAnswer> partial)
             throws InterruptedException {
         SplitTraces split = new SplitTraces(new SessionSplitContext(session, joined), task);
         while (true) {
@@ -327,8 +327,8 @@ final class SeriesMerger implements Merger {
     }
 
     @Override
-    public RampUp rampUp(List<PlannedJob> jobs) {
-        return RampUp.ofStored(FIRST_JOBS, () -> 0);
+    public JobRampUp rampUp(List<PlannedJob> jobs) {
+        return JobRampUp.ofStored(FIRST_JOBS, () -> 0);
     }
 
     private MetricsAnswer finish(int fromInterval, boolean isFinal) {

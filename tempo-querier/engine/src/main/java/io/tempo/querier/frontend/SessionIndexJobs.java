@@ -3,12 +3,12 @@ package io.tempo.querier.frontend;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.IndexJobs;
-import io.tempo.querier.frontend.queue.QuerierKeys;
-import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.frontend.queue.QuerierHashSelector;
+import io.tempo.querier.index.IndexJobRun;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
@@ -32,7 +32,7 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
     private final QuerySession session;
     private final QuerySession.Services services;
     private final QueryAccount account;
-    private final Reservation selection;
+    private final MemoryReservation selection;
     private long selectionBytes;
 
     SessionIndexJobs(QuerySession session, QuerySession.Services services, QueryAccount account) {
@@ -47,7 +47,7 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
         return queriers()::preferredFor;
     }
 
-    private QuerierKeys queriers() {
+    private QuerierHashSelector queriers() {
         return services.queue().querierKeys();
     }
 
@@ -68,7 +68,7 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
                 check.run();
                 results.accept(
                         job,
-                        IndexRun.run(
+                        IndexJobRun.run(
                                 (Job.Index) job.job(),
                                 services.indexes(),
                                 account,

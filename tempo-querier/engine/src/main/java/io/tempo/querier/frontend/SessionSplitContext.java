@@ -9,14 +9,15 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Implements {@link SplitContext} with the sources, jobs and memory of a {@link QuerySession}. */
-record SessionSplitContext(QuerySession session, List<Sources> searched) implements SplitContext {
+record SessionSplitContext(QuerySession session, List<TenantSources> searched)
+        implements SplitContext {
 
     /** For split traces in all sources of the session. */
     SessionSplitContext(QuerySession session) {
@@ -28,7 +29,7 @@ record SessionSplitContext(QuerySession session, List<Sources> searched) impleme
         List<SourceSlice> fragmentSources = new ArrayList<>();
         Task.ListRecent times = Task.ListRecent.TIMES;
         List<PlannedJob> jobs = new ArrayList<>();
-        for (Sources sources : searched) {
+        for (TenantSources sources : searched) {
             TenantId tenant = sources.tenant();
             sources.blocks().forEach(block -> fragmentSources.add(SourceSlice.of(tenant, block)));
             sources.recent().forEach(part -> fragmentSources.add(SourceSlice.of(tenant, part)));

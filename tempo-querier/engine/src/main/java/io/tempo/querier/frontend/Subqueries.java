@@ -15,7 +15,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.frontend.split.JoinPlanner;
-import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.frontend.split.SharedJoinCache;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -39,7 +39,7 @@ public final class Subqueries {
 
     private final QuerySession session;
     private final TraceLookup lookup;
-    private final SharedJoins joins;
+    private final SharedJoinCache joins;
 
     /** Makes an answer. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
@@ -50,7 +50,7 @@ public final class Subqueries {
     /** A trace, and the keys of the sources that have its fragments. */
     public record Located(TraceId id, List<SourceId> sources) {}
 
-    Subqueries(QuerySession session, TraceLookup lookup, SharedJoins joins) {
+    Subqueries(QuerySession session, TraceLookup lookup, SharedJoinCache joins) {
         this.session = session;
         this.lookup = lookup;
         this.joins = joins;
@@ -70,7 +70,7 @@ public final class Subqueries {
     }
 
     /** The joins that the requests of a UI page share. */
-    public SharedJoins joins() {
+    public SharedJoinCache joins() {
         return joins;
     }
 
@@ -105,7 +105,7 @@ public final class Subqueries {
             throws InterruptedException {
         TopTraces top =
                 new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
-        Merger merger = (_, result) -> task.answerOf(result).traces().forEach(top::add);
+        ResultMerger merger = (_, result) -> task.answerOf(result).traces().forEach(top::add);
         session.run(task, jobsOn(task, traces), merger);
         return top.results();
     }
@@ -148,18 +148,18 @@ public final class Subqueries {
 
     /** The series of a metrics query. */
     public MetricsAnswer metrics(SeriesTask task) throws InterruptedException {
-        return new SeriesMerger(session, task, 0).answer(PartialAnswers.unwanted());
+        return new SeriesMerger(session, task, 0).answer(PartialResultListener.unwanted());
     }
 
     /** The traces that match, in the order of the search. */
     public List<TraceMatch> search(SearchTask task) throws InterruptedException {
-        return new SearchRun(session, task, SearchPage.FIRST, PartialAnswers.unwanted())
+        return new SearchRun(session, task, SearchPage.FIRST, PartialResultListener.unwanted())
                 .run(false)
                 .traces();
     }
 
     /** A trace; of one that exceeds the limit of the query, the oldest spans. */
-    public TracesData trace(TraceQuery query) throws InterruptedException {
+    public TracesData trace(TraceByIdQuery query) throws InterruptedException {
         return lookup.find(session, query, SpanFilter.ALL).trace();
     }
 

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  *
  * @param <C> the type that collects the names or values
  */
-abstract class TagMerger<C> implements Merger {
+abstract class TagMerger<C> implements ResultMerger {
 
     /** Jobs to begin with; they may reach the limit. */
     private static final int FIRST_JOBS = 4;
@@ -57,7 +57,7 @@ abstract class TagMerger<C> implements Merger {
             QuerySession session,
             TagMerger<C> tags,
             ReadPlanner planner,
-            PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
+            PartialResultListener<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
         TagMerger<C> done = collect(session, tags, planner, partial);
         if (done.isCut()) {
@@ -75,7 +75,7 @@ abstract class TagMerger<C> implements Merger {
             QuerySession session,
             TagMerger<C> tags,
             ReadPlanner planner,
-            PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
+            PartialResultListener<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
         // The tenant's limits bound the answer, and an operator may have lifted them.
         session.allowLargeAnswer();
@@ -88,7 +88,7 @@ abstract class TagMerger<C> implements Merger {
         if (!selection.hasAnswers() && !usesFlatTables) {
             return tags.scan(session, jobs, planner, partial);
         }
-        if (!tags.scan(session, jobs, planner, PartialAnswers.unwanted()).isFull()) {
+        if (!tags.scan(session, jobs, planner, PartialResultListener.unwanted()).isFull()) {
             return tags;
         }
         // An answer that is cut has the newest tags, in an order that only a scan knows.
@@ -103,7 +103,7 @@ abstract class TagMerger<C> implements Merger {
             QuerySession session,
             List<PlannedJob> jobs,
             ReadPlanner planner,
-            PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
+            PartialResultListener<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
 
         Supplier<QueryFrontend.TagAnswer<C>> soFar =
@@ -130,8 +130,8 @@ abstract class TagMerger<C> implements Merger {
     }
 
     @Override
-    public RampUp rampUp(List<PlannedJob> jobs) {
-        return RampUp.ofStored(FIRST_JOBS, () -> isFull() ? 1 : 0);
+    public JobRampUp rampUp(List<PlannedJob> jobs) {
+        return JobRampUp.ofStored(FIRST_JOBS, () -> isFull() ? 1 : 0);
     }
 
     static TagMerger<TagNames> of(TagNamesTask task) {

@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 
 import java.util.Optional;
 
@@ -19,5 +19,5 @@ public record TraceAnswer(
         TracesData trace,
         boolean tooLarge,
         boolean isFiltered,
-        QueryWork work,
-        Optional<TraceQuery> rest) {}
+        QueryWorkStats work,
+        Optional<TraceByIdQuery> rest) {}

@@ -22,12 +22,12 @@ import io.tempo.core.storage.pins.PinStore;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.PositionCodec;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.SpanPages;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.job.TracePaginator;
+import io.tempo.querier.sources.TenantSources;
 
 import java.io.IOException;
 import java.time.Clock;
@@ -70,7 +70,7 @@ public final class TraceLookup {
      * too large for one answer comes in pages, the oldest spans first. The first page holds memory
      * until the client has all, and the later ones use that, so that none is refused halfway.
      */
-    TraceAnswer find(QuerySession session, TraceQuery query, SpanFilter filter)
+    TraceAnswer find(QuerySession session, TraceByIdQuery query, SpanFilter filter)
             throws InterruptedException {
         long wholeBytes = maxWholeBytes(session.maxBytes());
         boolean isFirst = query.begin().equals(TraceCombiner.BEGINNING);
@@ -87,7 +87,7 @@ public final class TraceLookup {
         TraceCombiner spans = new TraceCombiner(pageBytes, query.maxBytes(), query.begin());
         long expectedBytes = isPaged ? pageBytes : query.maxBytes();
         boolean isFiltered = read(session, query, expectedBytes, filter, spans, hold);
-        Optional<TraceQuery> rest = Optional.empty();
+        Optional<TraceByIdQuery> rest = Optional.empty();
         if (spans.partial()
                 && isPaged
                 && (query.maxBytes() == 0 || spans.spanBytes() < query.maxBytes())) {
@@ -103,7 +103,8 @@ public final class TraceLookup {
     }
 
     /** A whole trace as it is stored; empty if it does not fit into one answer. */
-    Optional<TracesData> copy(QuerySession session, TraceQuery query) throws InterruptedException {
+    Optional<TracesData> copy(QuerySession session, TraceByIdQuery query)
+            throws InterruptedException {
         long wholeBytes = maxWholeBytes(session.maxBytes());
         TraceCombiner spans = new TraceCombiner(wholeBytes);
         LongConsumer hold =
@@ -118,7 +119,8 @@ public final class TraceLookup {
      * @param maxTraceBytes the encoded size that one trace may have; 0 for no limit
      * @return empty if a trace is larger than that, or if all do not fit into one answer
      */
-    Optional<List<TracesData>> findAll(QuerySession session, TraceIds ids, long maxTraceBytes) throws InterruptedException {
+    Optional<List<TracesData>> findAll(QuerySession session, TraceIds ids, long maxTraceBytes)
+            throws InterruptedException {
         long wholeBytes = maxWholeBytes(session.maxBytes());
         SortedMap<TraceId, TraceCombiner> traces = new TreeMap<>();
         AtomicLong bytes = new AtomicLong();
@@ -127,22 +129,48 @@ public final class TraceLookup {
                     if (bytes.addAndGet(fragments.getSerializedSize()) <= wholeBytes) {
                         session.hold(Answer.Spans.memoryBytes(bytes.get()));
                         fragments.getResourceSpansList().stream()
-                                .collect(groupingBy(resource -> Positions.id(resource.getScopeSpans(0).getSpans(0).getTraceId())))
+                                .collect(
+                                        groupingBy(resource ->
+                                                PositionCodec.id(
+                                                        resource.getScopeSpans(0)
+                                                                .getSpans(0)
+                                                                .getTraceId())))
                                 .forEach((id, resources) ->
-                                        traces.computeIfAbsent(id, _ -> new TraceCombiner(0, maxTraceBytes, TraceCombiner.BEGINNING))
-                                                .add(TracesData.newBuilder().addAllResourceSpans(resources).build()));
+                                        traces.computeIfAbsent(
+                                                        id,
+                                                        _ ->
+                                                                new TraceCombiner(
+                                                                        0,
+                                                                        maxTraceBytes,
+                                                                        TraceCombiner.BEGINNING))
+                                                .add(
+                                                        TracesData.newBuilder()
+                                                                .addAllResourceSpans(resources)
+                                                                .build()));
                     }
                 };
-        TraceQuery everywhere = new TraceQuery(ids.get(0), TraceQuery.Where.WITH_PINS, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        TraceByIdQuery everywhere =
+                new TraceByIdQuery(
+                        ids.get(0),
+                        TraceByIdQuery.Where.WITH_PINS,
+                        Long.MIN_VALUE,
+                        Long.MAX_VALUE,
+                        0);
         for (int i = 0; i < ids.size() && bytes.get() <= wholeBytes; i++) {
             readPins(
                     session,
                     everywhere.where(),
                     ids.get(i),
-                    pinned -> session.hold(Answer.Spans.memoryBytes(Math.min(wholeBytes, bytes.get() + pinned))),
-                    columns -> add.accept(new SpanPages(columns, SpanFilter.ALL, () -> false).all()));
+                    pinned ->
+                            session.hold(
+                                    Answer.Spans.memoryBytes(
+                                            Math.min(wholeBytes, bytes.get() + pinned))),
+                    columns ->
+                            add.accept(
+                                    new TracePaginator(columns, SpanFilter.ALL, () -> false)
+                                            .all()));
         }
-        List<TraceShard> shards = shards(session, everywhere, ids.stream().toList());
+        List<TraceLookupShard> shards = shards(session, everywhere, ids.stream().toList());
         long jobBytes = Math.max(MIN_ANSWER_BYTES, maxAnswerBytes(session, shards.size()));
         Task.ReadTraces task = new Task.ReadTraces(ids, jobBytes);
         session.runInOrder(
@@ -164,8 +192,12 @@ public final class TraceLookup {
      * @param hold told the size of each before it is read; may refuse
      */
     private void readPins(
-            QuerySession session, TraceQuery.Where where, TraceId id, LongConsumer hold, Consumer<SpanColumns> each) {
-        if (where != TraceQuery.Where.WITH_PINS) {
+            QuerySession session,
+            TraceByIdQuery.Where where,
+            TraceId id,
+            LongConsumer hold,
+            Consumer<SpanColumns> each) {
+        if (where != TraceByIdQuery.Where.WITH_PINS) {
             return;
         }
         for (TenantId tenant : session.query().tenants()) {
@@ -196,23 +228,30 @@ public final class TraceLookup {
     }
 
     /** Where the query says that the trace may be. */
-    private List<TraceShard> shards(QuerySession session, TraceQuery query) throws InterruptedException {
+    private List<TraceLookupShard> shards(QuerySession session, TraceByIdQuery query)
+            throws InterruptedException {
         return shards(session, query, List.of(query.id()));
     }
 
     /** The same for other traces than the query's own. */
-    private List<TraceShard> shards(QuerySession session, TraceQuery query, List<TraceId> ids) throws InterruptedException {
-        List<Sources> places = new ArrayList<>();
-        for (Sources all : session.sources()) {
+    private List<TraceLookupShard> shards(
+            QuerySession session, TraceByIdQuery query, List<TraceId> ids)
+            throws InterruptedException {
+        List<TenantSources> places = new ArrayList<>();
+        for (TenantSources all : session.sources()) {
             places.add(
                     switch (query.where()) {
-                        case WITH_PINS, EVERYWHERE -> all.withBlocks(blocks(session, all, query, ids));
+                        case WITH_PINS, EVERYWHERE ->
+                                all.withBlocks(blocks(session, all, query, ids));
                         case RECENT_ONLY -> all.onlyRecent(all.recent());
                         case BLOCKS_ONLY ->
-                                all.only(localBlocks(all), List.of(), blocks(session, all, query, ids));
+                                all.only(
+                                        localBlocks(all),
+                                        List.of(),
+                                        blocks(session, all, query, ids));
                     });
         }
-        return TraceShard.of(places, session.config());
+        return TraceLookupShard.of(places, session.config());
     }
 
     /**
@@ -223,7 +262,7 @@ public final class TraceLookup {
     public record Outlined(TraceOutline outline, boolean isCut) {}
 
     /** A source, and the position in a trace at which to go on reading there. */
-    private record Rest<P>(TraceShard shard, P begin) {}
+    private record Rest<P>(TraceLookupShard shard, P begin) {}
 
     private static <P> List<PlannedJob> jobs(
             List<Rest<P>> rest, Function<P, Task.OfTraces<?>> taskFrom) {
@@ -231,7 +270,7 @@ public final class TraceLookup {
     }
 
     /** The oldest spans that match of a trace, without their attributes. */
-    Outlined outline(QuerySession session, TraceQuery query, SpanFilter filter, int maxSpans)
+    Outlined outline(QuerySession session, TraceByIdQuery query, SpanFilter filter, int maxSpans)
             throws InterruptedException {
         // It cannot be asked for in parts, so it may take more than other answers.
         long maxBytes = session.maxBytes() * 3 / 2;
@@ -256,7 +295,7 @@ public final class TraceLookup {
                     (job, result) -> {
                         Answer.Outline found = (Answer.Outline) result.answer();
                         outline.add(found.spans());
-                        TraceShard shard = TraceShard.of(job);
+                        TraceLookupShard shard = TraceLookupShard.of(job);
                         found.next().ifPresent(next -> further.add(new Rest<>(shard, next)));
                         session.hold(outline.memoryBytes(), maxBytes);
                     });
@@ -280,7 +319,7 @@ public final class TraceLookup {
      */
     private boolean read(
             QuerySession session,
-            TraceQuery query,
+            TraceByIdQuery query,
             long maxBytes,
             SpanFilter filter,
             TraceCombiner combiner,
@@ -293,11 +332,15 @@ public final class TraceLookup {
                 query.id(),
                 hold,
                 columns -> {
-                    SpanPages pages = new SpanPages(columns, filter, () -> false);
+                    TracePaginator pages = new TracePaginator(columns, filter, () -> false);
                     isFiltered.compareAndSet(false, pages.isFiltered());
                     Optional<Span> next = Optional.of(query.begin());
                     while (next.isPresent() && combiner.takesFrom(next.get())) {
-                        SpanPages.Page page = pages.from(next.get(), combiner.end(), Math.max(MIN_ANSWER_BYTES, maxBytes));
+                        TracePaginator.Page page =
+                                pages.from(
+                                        next.get(),
+                                        combiner.end(),
+                                        Math.max(MIN_ANSWER_BYTES, maxBytes));
                         combiner.add(page.spans());
                         next = page.next();
                     }
@@ -319,7 +362,7 @@ public final class TraceLookup {
                         if (found.isFiltered()) {
                             isFiltered.set(true);
                         }
-                        TraceShard shard = TraceShard.of(job);
+                        TraceLookupShard shard = TraceLookupShard.of(job);
                         found.next().ifPresent(next -> further.add(new Rest<>(shard, next)));
                         hold.accept(combiner.bytes());
                     });
@@ -338,12 +381,13 @@ public final class TraceLookup {
     }
 
     /** A block on the local disk is a block, too. */
-    private static List<RecentPart> localBlocks(Sources sources) {
+    private static List<RecentPart> localBlocks(TenantSources sources) {
         return sources.recent().stream().filter(BlockPart.class::isInstance).toList();
     }
 
     /** The stored blocks that may have the trace, also those that were compacted lately. */
-    private List<BlockMeta> blocks(QuerySession session, Sources sources, TraceQuery query, List<TraceId> ids)
+    private List<BlockMeta> blocks(
+            QuerySession session, TenantSources sources, TraceByIdQuery query, List<TraceId> ids)
             throws InterruptedException {
         Map<UUID, BlockMeta> byId = new LinkedHashMap<>();
         sources.blocks().forEach(meta -> byId.put(meta.blockId(), meta));
@@ -368,8 +412,6 @@ public final class TraceLookup {
             byId.values().removeIf(meta -> ids.stream().noneMatch(meta.hashRange()::contains));
         }
         List<BlockMeta> blocks = List.copyOf(byId.values());
-        return query.usesIndex()
-                ? session.selector().withTraces(blocks, ids)
-                : blocks;
+        return query.usesIndex() ? session.selector().withTraces(blocks, ids) : blocks;
     }
 }

@@ -6,10 +6,10 @@
  *
  * <ul>
  *   <li>A query: {@code QueryFrontend}, with {@code QuerySession} and {@code Sources}.
- *   <li>Planning and running jobs: {@code QueryRun}, with {@code JobPlanner}
- *       and {@code ResultCache}.
- *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and {@code
- *       TagMerger}.
+ *   <li>Planning and running jobs: {@code QueryRun}, with {@code JobPlanner} and {@code
+ *       ResultCache}.
+ *   <li>Merging results: {@code ResultMerger}, with {@code SearchMerger}, {@code SeriesMerger} and
+ *       {@code TagMerger}.
  *   <li>A trace by its id: {@code TraceLookup}. Traces in several sources are found and joined by
  *       the package below, {@code split}.
  *   <li>Reports that combine several queries: {@code Subqueries}.

@@ -1,8 +1,8 @@
 package io.tempo.querier.index;
 
 import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.tasks.RateLimitedLogger;
 
@@ -33,7 +33,7 @@ public final class IndexReads implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final QueryAccount account;
-    private final Reservation heads;
+    private final MemoryReservation heads;
     private final long maxHeadBytes;
     private final Runnable check;
     private long headBytes;

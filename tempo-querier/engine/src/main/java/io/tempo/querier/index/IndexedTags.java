@@ -3,7 +3,7 @@ package io.tempo.querier.index;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
-import io.tempo.querier.index.FileSelection.Narrowing;
+import io.tempo.querier.index.IndexFileSelection.Narrowing;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
@@ -25,7 +25,8 @@ final class IndexedTags {
     private IndexedTags() {}
 
     /** Returns the tags that indexes have, and takes those row groups out of the selection. */
-    static Answer collect(FileSelection selection, Task.OfTables<?> task, LongConsumer heldBytes)
+    static Answer collect(
+            IndexFileSelection selection, Task.OfTables<?> task, LongConsumer heldBytes)
             throws InterruptedException {
         selection.exclude(task.condition());
         if (task instanceof TagNamesTask ofNames) {
@@ -43,7 +44,8 @@ final class IndexedTags {
         return new Answer.Values(values.values());
     }
 
-    private static void collect(FileSelection selection, SpanFilter filter, Narrowing collected)
+    private static void collect(
+            IndexFileSelection selection, SpanFilter filter, Narrowing collected)
             throws InterruptedException {
         // A summary does not know which spans have which values.
         if (filter == SpanFilter.ALL) {
@@ -60,7 +62,10 @@ final class IndexedTags {
 
     /** Takes the row groups out of the selection that have only known tags. */
     static void excludeKnown(
-            FileSelection selection, Task.OfTables<?> task, Answer known, LongConsumer heldBytes)
+            IndexFileSelection selection,
+            Task.OfTables<?> task,
+            Answer known,
+            LongConsumer heldBytes)
             throws InterruptedException {
         if (task instanceof TagNamesTask ofNames) {
             TagNames names = ofNames.collector();

@@ -5,12 +5,12 @@ import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.rollup.RollupQuery;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.MemoryReservation;
 import io.tempo.core.memory.QueryAccount;
-import io.tempo.core.memory.Reservation;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.index.IndexedBlocks.Block;
-import io.tempo.querier.job.BlockChoice;
+import io.tempo.querier.job.BlockScanDecision;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -43,7 +43,7 @@ final class RollupAnswers {
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
     static void add(
             RollupQuery query,
-            FileSelection selection,
+            IndexFileSelection selection,
             List<IndexedBlocks> files,
             PartialSeries all)
             throws InterruptedException {
@@ -54,7 +54,7 @@ final class RollupAnswers {
             while (to < files.size() && bytes < MAX_OPEN_BYTES) {
                 bytes += files.get(to++).openBytes();
             }
-            try (Reservation open = selection.account().reserve(MemoryCategory.RESULT)) {
+            try (MemoryReservation open = selection.account().reserve(MemoryCategory.RESULT)) {
                 open.force(bytes);
                 addTogether(query, selection, files.subList(from, to), all, withoutSections);
             }
@@ -75,7 +75,7 @@ final class RollupAnswers {
     /** Notes in {@code withoutSections} the files that have less than their blocks' indexes. */
     private static void addTogether(
             RollupQuery query,
-            FileSelection selection,
+            IndexFileSelection selection,
             List<IndexedBlocks> files,
             PartialSeries all,
             Set<IndexedBlocks.Source> withoutSections)
@@ -104,7 +104,7 @@ final class RollupAnswers {
             sum.close();
         }
         for (int f = 0; f < files.size(); f++) {
-            String reason = planned.get(f).isPresent() ? TOO_COARSE : BlockChoice.UNUSABLE;
+            String reason = planned.get(f).isPresent() ? TOO_COARSE : BlockScanDecision.UNUSABLE;
             files.get(f).blocks().forEach(block -> selection.scanned(block.meta(), reason));
         }
         for (int w = 0; w < work.size(); w++) {
@@ -112,7 +112,7 @@ final class RollupAnswers {
                 if (sum.has(block)) {
                     selection.answered(block.meta(), "rollup");
                 } else if (outcomes.get(w).isEmpty()) {
-                    selection.scanned(block.meta(), BlockChoice.UNUSABLE);
+                    selection.scanned(block.meta(), BlockScanDecision.UNUSABLE);
                 }
             }
         }
@@ -129,7 +129,7 @@ final class RollupAnswers {
     }
 
     private static boolean read(Work work, Sum sum, QueryAccount query) throws IOException {
-        try (Reservation pages = query.reserve(MemoryCategory.LOOKUP)) {
+        try (MemoryReservation pages = query.reserve(MemoryCategory.LOOKUP)) {
             pages.awaitSet(
                     MemoryCategory.LOOKUP,
                     Math.max(1, work.batch.memoryBytes()),

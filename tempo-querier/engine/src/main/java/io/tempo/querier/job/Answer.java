@@ -84,11 +84,13 @@ public sealed interface Answer {
      * @param dayFiles how many day files were read
      * @param found the series or tags that the indexes have
      */
-    record Selection(List<BlockChoice> choices, int dayFiles, Optional<Answer> found) implements Answer {
+    record Selection(List<BlockScanDecision> choices, int dayFiles, Optional<Answer> found)
+            implements Answer {
 
         @Override
         public long memoryBytes() {
-            return (long) BlockChoice.BYTES * choices.size() + found.map(Answer::memoryBytes).orElse(0L);
+            return (long) BlockScanDecision.BYTES * choices.size()
+                    + found.map(Answer::memoryBytes).orElse(0L);
         }
     }
 
@@ -126,7 +128,11 @@ public sealed interface Answer {
     record Spans(TracesData spans, Optional<Span> next, boolean isFiltered) implements Answer {
 
         /** The answer to a task that wants all spans or none, if they do not fit. */
-        public static final Spans TOO_MANY = new Spans(TracesData.getDefaultInstance(), Optional.of(TraceCombiner.BEGINNING), false);
+        public static final Spans TOO_MANY =
+                new Spans(
+                        TracesData.getDefaultInstance(),
+                        Optional.of(TraceCombiner.BEGINNING),
+                        false);
 
         /** What the objects of a decoded trace take, about, for a byte of its encoded form. */
         private static final long FACTOR = 4;
@@ -149,7 +155,8 @@ public sealed interface Answer {
      * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
      * @param ranges hash ranges that cover a live-store's traces; empty if they were not measured
      */
-    record Ids(List<TraceIds> bySource, Optional<Bounds> times, List<HashRange> ranges) implements Answer {
+    record Ids(List<TraceIds> bySource, Optional<Bounds> times, List<HashRange> ranges)
+            implements Answer {
 
         public static final Ids NONE = new Ids(List.of());
 

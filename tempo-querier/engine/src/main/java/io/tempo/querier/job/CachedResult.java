@@ -17,7 +17,7 @@ public final class CachedResult {
     private final long endNanos;
     private final Optional<Bounds> starts;
     private final long floorNanos;
-    private final JobWork work;
+    private final JobWorkStats work;
     private final Content content;
 
     private sealed interface Content {}
@@ -42,8 +42,9 @@ public final class CachedResult {
         this.endNanos = task instanceof Task.OfTables<?> scan ? scan.endNanos() : 0;
         this.starts = result.starts();
         this.floorNanos = floorNanos;
-        JobWork done = result.work();
-        this.work = new JobWork(done.traces(), done.spans(), 0, done.rowGroups(), 0, List.of());
+        JobWorkStats done = result.work();
+        this.work =
+                new JobWorkStats(done.traces(), done.spans(), 0, done.rowGroups(), 0, List.of());
         this.content =
                 task instanceof SeriesTask series
                         ? new EncodedSeries(

@@ -5,8 +5,8 @@ import io.tempo.core.index.IndexEntry;
 import java.util.List;
 
 /**
- * Reads the index files of the blocks in a {@link Scope.Places}. A file that cannot be read never
- * fails the job: its blocks are reported as needing a scan. Immutable.
+ * Reads the index files of the blocks in a {@link JobScope.Places}. A file that cannot be read
+ * never fails the job: its blocks are reported as needing a scan. Immutable.
  *
  * @param <A> the type of its answer
  */

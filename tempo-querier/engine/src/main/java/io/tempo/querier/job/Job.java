@@ -14,7 +14,7 @@ public sealed interface Job {
 
     Task<?> task();
 
-    Scope scope();
+    JobScope scope();
 
     /** The traces of its scope that it covers. */
     default TraceSubset subset() {
@@ -22,39 +22,49 @@ public sealed interface Job {
     }
 
     /** Evaluates TraceQL, on fragments or on joined traces. */
-    record Scan(TenantId tenant, Task.OfTables<?> task, Scope scope, TraceSubset subset) implements Job {
+    record Scan(TenantId tenant, Task.OfTables<?> task, JobScope scope, TraceSubset subset)
+            implements Job {
 
         /** A job on all traces of its scope. */
-        public Scan(TenantId tenant, Task.OfTables<?> task, Scope scope) {
+        public Scan(TenantId tenant, Task.OfTables<?> task, JobScope scope) {
             this(tenant, task, scope, TraceSubset.ALL);
         }
     }
 
     /** Runs a plugin's task on one source. */
-    record PluginScan(TenantId tenant, PluginTask.Scan<?> task, Scope.Source scope) implements Job {}
+    record PluginScan(TenantId tenant, PluginTask.Scan<?> task, JobScope.Source scope)
+            implements Job {}
 
     /** Runs a plugin's task that joins split traces. */
-    record PluginJoin(TenantId tenant, PluginTask.Join<?> task, Scope.Shares scope) implements Job {}
+    record PluginJoin(TenantId tenant, PluginTask.Join<?> task, JobScope.Shares scope)
+            implements Job {}
 
     /** Reads index files. */
-    record Index(TenantId tenant, IndexTask<?> task, Scope.Places scope) implements Job {}
+    record Index(TenantId tenant, IndexTask<?> task, JobScope.Places scope) implements Job {}
 
     /** Finds split traces. */
-    record FindSplit(TenantId tenant, Task.FindSplit task, Scope.Shares scope) implements Job {}
+    record FindSplit(TenantId tenant, Task.FindSplit task, JobScope.Shares scope) implements Job {}
 
     /** Asks a live-store for the ids or the spans of traces that may be split. */
-    record Recent(TenantId tenant, Task.OfRecent<?> task, Scope.Partitions scope) implements Job {}
+    record Recent(TenantId tenant, Task.OfRecent<?> task, JobScope.Partitions scope)
+            implements Job {}
 
     /** Finds or reads traces by their ids. */
-    record Lookup(TenantId tenant, Task.OfTraces<?> task, Scope.Whole scope) implements Job {}
+    record Lookup(TenantId tenant, Task.OfTraces<?> task, JobScope.Whole scope) implements Job {}
 
-    /** The same job with a change of all partitions that it reads, also as one of several sources. */
-    default Job withPartitions(UnaryOperator<Scope.Partitions> change) {
+    /**
+     * The same job with a change of all partitions that it reads, also as one of several sources.
+     */
+    default Job withPartitions(UnaryOperator<JobScope.Partitions> change) {
         return switch (this) {
-            case Scan job -> new Scan(job.tenant, job.task, job.scope.withPartitions(change), job.subset);
-            case PluginScan job -> new PluginScan(job.tenant, job.task, job.scope.withPartitions(change));
-            case PluginJoin job -> new PluginJoin(job.tenant, job.task, job.scope.withPartitions(change));
-            case FindSplit job -> new FindSplit(job.tenant, job.task, job.scope.withPartitions(change));
+            case Scan job ->
+                    new Scan(job.tenant, job.task, job.scope.withPartitions(change), job.subset);
+            case PluginScan job ->
+                    new PluginScan(job.tenant, job.task, job.scope.withPartitions(change));
+            case PluginJoin job ->
+                    new PluginJoin(job.tenant, job.task, job.scope.withPartitions(change));
+            case FindSplit job ->
+                    new FindSplit(job.tenant, job.task, job.scope.withPartitions(change));
             case Recent job -> new Recent(job.tenant, job.task, change.apply(job.scope));
             case Lookup job -> new Lookup(job.tenant, job.task, job.scope.withPartitions(change));
             case Index job -> job;

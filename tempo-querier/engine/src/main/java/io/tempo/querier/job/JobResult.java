@@ -18,15 +18,15 @@ import java.util.UUID;
  *     empty if it has not said which
  */
 public record JobResult(
-        Answer answer, JobWork work, Optional<Bounds> starts, Optional<List<UUID>> sections) {
+        Answer answer, JobWorkStats work, Optional<Bounds> starts, Optional<List<UUID>> sections) {
 
     /** A result that says nothing of sections. */
-    public JobResult(Answer answer, JobWork work, Optional<Bounds> starts) {
+    public JobResult(Answer answer, JobWorkStats work, Optional<Bounds> starts) {
         this(answer, work, starts, Optional.empty());
     }
 
     /** A result that says nothing of the times of its data. */
-    public JobResult(Answer answer, JobWork work) {
+    public JobResult(Answer answer, JobWorkStats work) {
         this(answer, work, Optional.empty());
     }
 
@@ -45,12 +45,12 @@ public record JobResult(
                     case Task.ReadOutline task ->
                             new Answer.Outline(new TraceOutline(), Optional.empty());
                 };
-        return new JobResult(answer, JobWork.NONE.withUnreadable(List.of(unreadable)))
+        return new JobResult(answer, JobWorkStats.NONE.withUnreadable(List.of(unreadable)))
                 .withSections(List.of());
     }
 
     /** The same answer with another account of the work. */
-    public JobResult withWork(JobWork other) {
+    public JobResult withWork(JobWorkStats other) {
         return new JobResult(answer, other, starts, sections);
     }
 

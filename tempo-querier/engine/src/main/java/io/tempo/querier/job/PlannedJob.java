@@ -30,7 +30,7 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
 
     /** A job on row groups of one block, or on partitions of the span log. */
     public static PlannedJob of(Job job) {
-        if (job.scope() instanceof Scope.Partitions partitions) {
+        if (job.scope() instanceof JobScope.Partitions partitions) {
             return ofAnyTime(job, partitions.name());
         }
         BlockMeta meta = job.scope().block().orElseThrow();
@@ -45,7 +45,7 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
      * @param most partitions of one job; at least 1
      */
     public List<PlannedJob> split(int most) {
-        if (!(job.scope() instanceof Scope.Partitions all) || !job.isSplittable()) {
+        if (!(job.scope() instanceof JobScope.Partitions all) || !job.isSplittable()) {
             return List.of(this);
         }
         int count = all.partitionCount();
@@ -53,7 +53,7 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
         int parts = Math.max(2, Math.ceilDiv(count, most));
         return IntStream.range(0, parts)
                 .mapToObj(i -> all.numbers().subList(i * count / parts, (i + 1) * count / parts))
-                .map(some -> new Scope.Partitions(some, all.stored()))
+                .map(some -> new JobScope.Partitions(some, all.stored()))
                 .map(some -> of(job.withPartitions(_ -> some)))
                 .toList();
     }
@@ -68,23 +68,31 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
         return new PlannedJob(other, source, startNanos, endNanos);
     }
 
-    /** The data of a job that has one {@link Scope.Source}. */
+    /** The data of a job that has one {@link JobScope.Source}. */
     public SourceSlice slice() {
-        return new SourceSlice(job.tenant(), (Scope.Source) job.scope(), new Bounds(startNanos, endNanos), TraceIds.NONE);
+        return new SourceSlice(
+                job.tenant(),
+                (JobScope.Source) job.scope(),
+                new Bounds(startNanos, endNanos),
+                TraceIds.NONE);
     }
 
     /**
      * A job for each of the blocks that share this one, which have one row group each; or itself.
      */
     public List<PlannedJob> byBlock() {
-        return job instanceof Job.Scan scan && scan.scope() instanceof Scope.Places sources
+        return job instanceof Job.Scan scan && scan.scope() instanceof JobScope.Places sources
                 ? sources.blocks().stream().map(meta -> alone(scan, meta)).toList()
                 : List.of(this);
     }
 
     private PlannedJob alone(Job.Scan scan, BlockMeta meta) {
         return new PlannedJob(
-                new Job.Scan(scan.tenant(), scan.task(), new Scope.StoredBlock(meta, 0, 1), scan.subset()),
+                new Job.Scan(
+                        scan.tenant(),
+                        scan.task(),
+                        new JobScope.StoredBlock(meta, 0, 1),
+                        scan.subset()),
                 meta.blockId().toString(),
                 meta.startNanos(),
                 Math.min(endNanos, meta.startsByNanos()));

@@ -26,6 +26,6 @@ public sealed interface PluginTask<A extends Answer> extends Task<A> {
         long endSecond();
     }
 
-    /** A task that joins split traces across the sources in a {@link Scope.Shares}. */
+    /** A task that joins split traces across the sources in a {@link JobScope.Shares}. */
     non-sealed interface Join<A extends Answer> extends PluginTask<A> {}
 }

@@ -22,20 +22,21 @@ import java.util.concurrent.TimeUnit;
  * @param source a block or some of its row groups, spans in memory, or partitions of the span log
  * @param times the time range of its spans, in Unix nanoseconds
  */
-public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, TraceIds traces) {
+public record SourceSlice(TenantId tenant, JobScope.Source source, Bounds times, TraceIds traces) {
     public static SourceSlice of(TenantId tenant, BlockMeta block) {
         return new SourceSlice(
                 tenant,
-                new Scope.StoredBlock(block, 0, Integer.MAX_VALUE),
+                new JobScope.StoredBlock(block, 0, Integer.MAX_VALUE),
                 FragmentSource.timesOf(block),
                 TraceIds.NONE);
     }
 
     public static SourceSlice of(TenantId tenant, RecentPart part) {
-        Scope.Source source =
+        JobScope.Source source =
                 switch (part) {
-                    case LivePart live -> new Scope.Live(live);
-                    case BlockPart block -> new Scope.LocalBlock(block, 0, block.rowGroupCount());
+                    case LivePart live -> new JobScope.Live(live);
+                    case BlockPart block ->
+                            new JobScope.LocalBlock(block, 0, block.rowGroupCount());
                 };
         return new SourceSlice(
                 tenant, source, new Bounds(part.startNanos(), part.endNanos()), TraceIds.NONE);
@@ -46,7 +47,7 @@ public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, Tr
     }
 
     /** The same traces and times in a changed form of the source. */
-    public SourceSlice on(Scope.Source other) {
+    public SourceSlice on(JobScope.Source other) {
         return new SourceSlice(tenant, other, times, traces);
     }
 
@@ -74,7 +75,7 @@ public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, Tr
 
     /** The block, if it is in object storage. */
     public Optional<BlockMeta> stored() {
-        return source instanceof Scope.StoredBlock block
+        return source instanceof JobScope.StoredBlock block
                 ? Optional.of(block.meta())
                 : Optional.empty();
     }

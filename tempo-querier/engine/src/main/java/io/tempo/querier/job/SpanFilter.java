@@ -1,6 +1,6 @@
 package io.tempo.querier.job;
 
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TableWithoutLogs;
@@ -72,7 +72,8 @@ public final class SpanFilter {
             }
             return matches;
         }
-        TableEvaluation evaluation = plan.evaluate(TableWithoutLogs.withRecords(table), 0, 0, cancelled);
+        TableEvaluation evaluation =
+                plan.evaluate(TableWithoutLogs.withRecords(table), 0, 0, cancelled);
         for (int t = 0; t < table.traceCount(); t++) {
             for (SpanSet set : evaluation.spanSets(t)) {
                 for (int i = 0; i < set.size(); i++) {
@@ -94,7 +95,7 @@ public final class SpanFilter {
         }
         BitSet matches = matches(columns, cancelled);
         return Arrays.stream(all)
-                .filter(span -> matches.get(span) || LoggedExceptions.isSpan(columns, span))
+                .filter(span -> matches.get(span) || LogRecordSpans.isSpan(columns, span))
                 .toArray();
     }
 

@@ -2,7 +2,7 @@ package io.tempo.querier.job;
 
 import com.google.common.base.Suppliers;
 
-import io.tempo.querier.job.StoredBlocks.Naming;
+import io.tempo.querier.job.ExcludedStoredBlocks.Naming;
 
 import java.util.HashSet;
 import java.util.List;
@@ -31,8 +31,8 @@ public final class StoredSections {
     private static final int MOST_ATTEMPTS = 4;
 
     private final Predicate<UUID> stored;
-    private final Supplier<StoredBlocks> all;
-    private final Map<List<Integer>, StoredBlocks> held;
+    private final Supplier<ExcludedStoredBlocks> all;
+    private final Map<List<Integer>, ExcludedStoredBlocks> held;
 
     /**
      * The blocks of one block list.
@@ -42,8 +42,8 @@ public final class StoredSections {
      */
     public StoredSections(
             Predicate<UUID> stored,
-            Supplier<StoredBlocks> all,
-            Map<List<Integer>, StoredBlocks> held) {
+            Supplier<ExcludedStoredBlocks> all,
+            Map<List<Integer>, ExcludedStoredBlocks> held) {
         this.stored = stored;
         this.all = Suppliers.memoize(all::get);
         this.held = held;
@@ -57,10 +57,10 @@ public final class StoredSections {
     public static Job firstAttempt(Job job) {
         // The query has just asked the partitions of a join. If a stored section is read all the
         // same, its traces are taken for split ones, whose repeated spans count once.
-        StoredBlocks unknown =
-                job.scope() instanceof Scope.Shares
-                        ? StoredBlocks.NONE
-                        : StoredBlocks.NONE.withNaming(Naming.NOT_YET);
+        ExcludedStoredBlocks unknown =
+                job.scope() instanceof JobScope.Shares
+                        ? ExcludedStoredBlocks.NONE
+                        : ExcludedStoredBlocks.NONE.withNaming(Naming.NOT_YET);
         return job.withPartitions(scope -> withHeld(scope, unknown));
     }
 
@@ -76,19 +76,19 @@ public final class StoredSections {
                     attempts == 1 ? job.withPartitions(scope -> withAllNames(scope, result)) : job;
             return Optional.of(named).filter(other -> !other.equals(job));
         }
-        if (!(sent.scope() instanceof Scope.Partitions asked)
+        if (!(sent.scope() instanceof JobScope.Partitions asked)
                 || asked.stored().naming() == Naming.ALL) {
             return Optional.empty();
         }
         StoredSections sections =
-                ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
+                ((JobScope.Partitions) job.scope()).stored().onDemand().orElseThrow();
         return sections.namesAfter(asked, attempts, result)
                 .map(names ->
-                        job.withPartitions(_ -> new Scope.Partitions(asked.numbers(), names)));
+                        job.withPartitions(_ -> new JobScope.Partitions(asked.numbers(), names)));
     }
 
-    private Optional<StoredBlocks> namesAfter(
-            Scope.Partitions asked, int attempts, JobResult result) {
+    private Optional<ExcludedStoredBlocks> namesAfter(
+            JobScope.Partitions asked, int attempts, JobResult result) {
         List<UUID> read = result.sections().orElseThrow();
         Set<UUID> names = new HashSet<>(read);
         names.removeIf(stored.negate());
@@ -96,29 +96,30 @@ public final class StoredSections {
             return Optional.empty();
         }
         names.addAll(asked.stored().named());
-        StoredBlocks next = StoredBlocks.of(names).withNaming(Naming.HELD);
+        ExcludedStoredBlocks next = ExcludedStoredBlocks.of(names).withNaming(Naming.HELD);
         held.put(asked.numbers(), next);
         return Optional.of(attempts < MOST_ATTEMPTS ? next : all.get());
     }
 
     /** A join counts a stored section twice if a live-store has read it, so it must run again. */
-    private static Scope.Partitions withAllNames(Scope.Partitions scope, JobResult result) {
+    private static JobScope.Partitions withAllNames(JobScope.Partitions scope, JobResult result) {
         return scope.stored()
                 .onDemand()
                 .filter(sections ->
                         result.sections().orElse(List.of()).stream().anyMatch(sections.stored))
-                .map(sections -> new Scope.Partitions(scope.numbers(), sections.all.get()))
+                .map(sections -> new JobScope.Partitions(scope.numbers(), sections.all.get()))
                 .orElse(scope);
     }
 
     /**
      * Names the blocks that the live-stores are known to hold, or else the {@code unknown} ones.
      */
-    private static Scope.Partitions withHeld(Scope.Partitions scope, StoredBlocks unknown) {
+    private static JobScope.Partitions withHeld(
+            JobScope.Partitions scope, ExcludedStoredBlocks unknown) {
         return scope.stored()
                 .onDemand()
                 .map(sections ->
-                        new Scope.Partitions(
+                        new JobScope.Partitions(
                                 scope.numbers(),
                                 sections.held.getOrDefault(scope.numbers(), unknown)))
                 .orElse(scope);

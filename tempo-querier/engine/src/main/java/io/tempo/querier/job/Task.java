@@ -149,7 +149,7 @@ public sealed interface Task<A extends Answer>
     sealed interface OfRecent<A extends Answer> extends OfParts<A> {}
 
     /**
-     * Finds the split traces among {@link Scope.Shares}.
+     * Finds the split traces among {@link JobScope.Shares}.
      *
      * @param targets only traces with a fragment in one of so many first sources are wanted
      * @param maxParts the answer is cut, and says so, at this many fragments

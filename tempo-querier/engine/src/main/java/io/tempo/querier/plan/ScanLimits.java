@@ -3,9 +3,9 @@ package io.tempo.querier.plan;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
-import io.tempo.querier.job.Affinity;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.QuerierAffinity;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class ScanLimits {
         ToLongFunction<PlannedJob> priority =
                 isLongest
                         ? longestNanos
-                        : scan -> TraceOrder.mix(Affinity.of(scan.job()).orElse(0));
+                        : scan -> TraceOrder.mix(QuerierAffinity.of(scan.job()).orElse(0));
         record Ranked(PlannedJob scan, long priority) {}
         List<PlannedJob> ranked =
                 stored.stream()
@@ -128,10 +128,12 @@ final class ScanLimits {
 
     private static long storedBytes(PlannedJob scan) {
         return switch (scan.job().scope()) {
-            case Scope.StoredBlock(BlockMeta meta, int from, int to, _) ->
+            case JobScope.StoredBlock(BlockMeta meta, int from, int to, _) ->
                     meta.size() / Math.max(1, meta.totalRecords()) * (to - from);
-            case Scope.Places places -> places.blocks().stream().mapToLong(BlockMeta::size).sum();
-            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ -> 0;
+            case JobScope.Places places ->
+                    places.blocks().stream().mapToLong(BlockMeta::size).sum();
+            case JobScope.Live _, JobScope.LocalBlock _, JobScope.Partitions _, JobScope.Shares _ ->
+                    0;
         };
     }
 }

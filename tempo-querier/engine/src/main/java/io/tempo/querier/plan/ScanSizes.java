@@ -2,8 +2,8 @@ package io.tempo.querier.plan;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.querier.job.BlockSize;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 
 import java.util.List;
 
@@ -15,9 +15,10 @@ public final class ScanSizes {
     /** Returns the stored blocks that a scan reads; none for recent data or a join. */
     public static List<BlockMeta> blocksOf(PlannedJob scan) {
         return switch (scan.job().scope()) {
-            case Scope.StoredBlock block -> List.of(block.meta());
-            case Scope.Places places -> places.blocks();
-            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ -> List.of();
+            case JobScope.StoredBlock block -> List.of(block.meta());
+            case JobScope.Places places -> places.blocks();
+            case JobScope.Live _, JobScope.LocalBlock _, JobScope.Partitions _, JobScope.Shares _ ->
+                    List.of();
         };
     }
 
@@ -28,7 +29,7 @@ public final class ScanSizes {
 
     /** Returns about how many traces a scan reads of one of its blocks. */
     public static double tracesOf(PlannedJob scan, BlockMeta block) {
-        if (scan.job().scope() instanceof Scope.StoredBlock part) {
+        if (scan.job().scope() instanceof JobScope.StoredBlock part) {
             // The last row group is half full on average.
             double groups = Math.max(1, block.totalRecords()) - 0.5;
             double own = Math.min(groups, part.toRowGroup()) - part.fromRowGroup();

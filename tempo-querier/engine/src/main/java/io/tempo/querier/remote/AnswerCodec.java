@@ -25,13 +25,13 @@ import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.JobTooLargeException;
+import io.tempo.querier.job.JobWorkStats;
+import io.tempo.querier.job.PositionCodec;
 import io.tempo.querier.job.SeriesTask;
-import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceLocation;
 import io.tempo.querier.job.TraceOutline;
 
@@ -58,7 +58,7 @@ final class AnswerCodec {
     }
 
     private static JobDone.Builder encode(JobResult result, Optional<Job> job) {
-        JobWork work = result.work();
+        JobWorkStats work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
                         .setWork(
@@ -72,8 +72,8 @@ final class AnswerCodec {
                                         .addAllUnreadable(work.unreadable())
                                         .addAllGone(
                                                 work.gone().stream().map(UUID::toString).toList()));
-        result.sections().ifPresent(blocks -> done.setSections(StoredBlocks.of(blocks).toBytes()));
-        result.starts().map(SplitCodec::window).ifPresent(done::setStarts);
+        result.sections().ifPresent(blocks -> done.setSections(ExcludedStoredBlocks.of(blocks).toBytes()));
+        result.starts().map(SplitTraceCodec::window).ifPresent(done::setStarts);
         switch (result.answer()) {
             case Answer.Traces traces -> done.setTraces(traces(traces));
             case Answer.Names names -> done.setNames(names(names));
@@ -87,7 +87,7 @@ final class AnswerCodec {
                             .setFloatBuckets(ByteString.copyFrom(series.series().floatBucketBytes()));
             case Answer.OfPlugin answer -> CodecPlugin.INSTANCE.get().encode(answer, job.orElseThrow(), done);
             case Answer.Selection selection -> done.setSelection(IndexAnswerCodec.encode(selection));
-            case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
+            case Answer.Ids ids -> done.setIds(SplitTraceCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
             case Answer.Outline outline -> {
@@ -101,7 +101,7 @@ final class AnswerCodec {
 
     private static TracesAnswer traces(Answer.Traces traces) {
         TracesAnswer.Builder list = TracesAnswer.newBuilder().setMoment(traces.moment());
-        traces.failing().forEach(ids -> list.addFailing(SplitCodec.bytes(ids)));
+        traces.failing().forEach(ids -> list.addFailing(SplitTraceCodec.bytes(ids)));
         for (TraceMatch match : traces.traces()) {
             // The first span set need not travel twice, as it does to clients.
             list.addMatches(
@@ -153,7 +153,7 @@ final class AnswerCodec {
         JobWorkMessage work = done.getWork();
         return new JobResult(
                 answer(done, job),
-                new JobWork(
+                new JobWorkStats(
                         work.getTraces(),
                         work.getSpans(),
                         work.getBytes(),
@@ -164,7 +164,7 @@ final class AnswerCodec {
                         work.getStepsMap()),
                 done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty(),
                 done.hasSections()
-                        ? Optional.of(StoredBlocks.of(done.getSections()).named())
+                        ? Optional.of(ExcludedStoredBlocks.of(done.getSections()).named())
                         : Optional.empty());
     }
 
@@ -184,8 +184,8 @@ final class AnswerCodec {
     }
 
     /** What a failure of the kind {@code SPLIT} asks for. */
-    static SplitJobException split(JobFailed failure) {
-        return new SplitJobException(failure.getMessage(), failure.getPartitionsPerJob());
+    static JobTooLargeException split(JobFailed failure) {
+        return new JobTooLargeException(failure.getMessage(), failure.getPartitionsPerJob());
     }
 
     private static Answer answer(JobDone done, Job job) {
@@ -200,7 +200,7 @@ final class AnswerCodec {
                 yield new Answer.Traces(
                         matches,
                         done.getTraces().getMoment(),
-                        done.getTraces().getFailingList().stream().map(SplitCodec::ids).toList());
+                        done.getTraces().getFailingList().stream().map(SplitTraceCodec::ids).toList());
             }
             case NAMES -> {
                 Map<AttributeScope, List<String>> names = new EnumMap<>(AttributeScope.class);
@@ -223,7 +223,7 @@ final class AnswerCodec {
             }
             case ROWS_RESULT, JOIN_RESULT, SUMS -> CodecPlugin.INSTANCE.get().decodeAnswer(done, job);
             case SELECTION -> IndexAnswerCodec.decode(done.getSelection(), job);
-            case IDS -> SplitCodec.decode(done.getIds());
+            case IDS -> SplitTraceCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());
             case OUTLINE -> {
@@ -242,7 +242,7 @@ final class AnswerCodec {
                         .map(
                                 place ->
                                         new TraceLocation(
-                                                Positions.id(place.getTrace()),
+                                                PositionCodec.id(place.getTrace()),
                                                 UUID.fromString(place.getBlock())))
                         .toList());
     }

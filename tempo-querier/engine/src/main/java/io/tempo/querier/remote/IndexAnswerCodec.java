@@ -5,13 +5,13 @@ import com.google.protobuf.ByteString;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.SelectionAnswer;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.BlockChoice;
+import io.tempo.querier.job.BlockScanDecision;
 import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -30,7 +30,7 @@ final class IndexAnswerCodec {
         SelectionAnswer.Builder message =
                 SelectionAnswer.newBuilder().setDayFiles(answer.dayFiles());
         SelectionAnswer.Choice last = null;
-        for (BlockChoice choice : answer.choices()) {
+        for (BlockScanDecision choice : answer.choices()) {
             SelectionAnswer.Choice next = encode(choice);
             if (next.equals(last)) {
                 int run = message.getRepeatsCount() - 1;
@@ -41,12 +41,12 @@ final class IndexAnswerCodec {
             }
         }
         answer.found()
-                .map(found -> AnswerCodec.encode(new JobResult(found, JobWork.NONE)))
+                .map(found -> AnswerCodec.encode(new JobResult(found, JobWorkStats.NONE)))
                 .ifPresent(message::setFound);
         return message.build();
     }
 
-    private static SelectionAnswer.Choice encode(BlockChoice choice) {
+    private static SelectionAnswer.Choice encode(BlockScanDecision choice) {
         SelectionAnswer.Choice.Builder message =
                 SelectionAnswer.Choice.newBuilder()
                         .setAnsweredBy(choice.answeredBy)
@@ -82,7 +82,7 @@ final class IndexAnswerCodec {
             throw new IllegalArgumentException(
                     "the result of an index job does not match the job's blocks");
         }
-        List<BlockChoice> choices = new ArrayList<>();
+        List<BlockScanDecision> choices = new ArrayList<>();
         for (int run = 0; run < message.getChoicesCount(); run++) {
             for (int i = 0; i < message.getRepeats(run); i++) {
                 choices.add(decode(message.getChoices(run)));
@@ -100,11 +100,11 @@ final class IndexAnswerCodec {
     }
 
     private static int blocksOf(Job job) {
-        return ((Scope.Places) job.scope()).blocks().size();
+        return ((JobScope.Places) job.scope()).blocks().size();
     }
 
-    private static BlockChoice decode(SelectionAnswer.Choice message) {
-        BlockChoice choice = new BlockChoice(message.getScanReason());
+    private static BlockScanDecision decode(SelectionAnswer.Choice message) {
+        BlockScanDecision choice = new BlockScanDecision(message.getScanReason());
         choice.answeredBy = message.getAnsweredBy();
         choice.usedOwnIndex = message.getUsedOwnIndex();
         if (message.hasRowGroups()) {

@@ -9,8 +9,8 @@ import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
 
@@ -68,13 +68,14 @@ final class IndexJobCodec {
                                     .setTask(JobCodec.encode(jobWith(others.task(), tenant)))
                                     .setKnown(
                                             AnswerCodec.encode(
-                                                    new JobResult(others.known(), JobWork.NONE))));
+                                                    new JobResult(
+                                                            others.known(), JobWorkStats.NONE))));
         };
     }
 
     /** Wraps the task of a scan, so that the codecs of jobs and results can carry it. */
     static Job jobWith(Task.OfTables<?> task, TenantId tenant) {
-        return new Job.Scan(tenant, task, new Scope.Places(List.of(), List.of()));
+        return new Job.Scan(tenant, task, new JobScope.Places(List.of(), List.of()));
     }
 
     /**

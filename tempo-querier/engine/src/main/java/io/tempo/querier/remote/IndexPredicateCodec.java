@@ -6,7 +6,7 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.TextComparison;
-import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.PositionCodec;
 
 import java.util.List;
 
@@ -81,7 +81,7 @@ final class IndexPredicateCodec {
             case WORDS -> new IndexPredicate.HasWords(SearchWords.of(message.getWords()));
             case VALUE_HASH -> new IndexPredicate.HasValueHash(decode(message.getValueHash()));
             case THRESHOLD -> new IndexPredicate.HasThreshold();
-            case TRACE -> new IndexPredicate.HasTrace(Positions.id(message.getTrace()));
+            case TRACE -> new IndexPredicate.HasTrace(PositionCodec.id(message.getTrace()));
             case KIND_NOT_SET -> IndexPredicate.ALWAYS;
         };
     }

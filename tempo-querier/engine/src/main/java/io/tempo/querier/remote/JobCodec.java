@@ -27,15 +27,15 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PluginTask;
-import io.tempo.querier.job.Positions;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.PositionCodec;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
@@ -81,7 +81,7 @@ final class JobCodec {
                                     .setBegin(task.begin().toByteString())
                                     .setMaxBytes(task.maxBytes()));
             case Task.ReadTraces task ->
-                    message.setReadTraces(ReadTracesMessage.newBuilder().setIds(SplitCodec.bytes(task.ids())).setMaxBytes(task.maxBytes()));
+                    message.setReadTraces(ReadTracesMessage.newBuilder().setIds(SplitTraceCodec.bytes(task.ids())).setMaxBytes(task.maxBytes()));
             case Task.ReadOutline task ->
                     message.setOutline(
                             ReadOutlineMessage.newBuilder()
@@ -91,17 +91,17 @@ final class JobCodec {
                                     .setMaxBytes(task.maxBytes()));
         }
         encode(job.scope(), message, message);
-        if (SplitCodec.isNeeded(job)) {
-            SplitCodec.encode(job, message);
+        if (SplitTraceCodec.isNeeded(job)) {
+            SplitTraceCodec.encode(job, message);
         }
         return message.build();
     }
 
     /** Sets the scope of a message; its lists of dedicated columns are added to {@code job}. */
-    static void encode(Scope scope, JobMessage.Builder message, JobMessage.Builder job) {
+    static void encode(JobScope scope, JobMessage.Builder message, JobMessage.Builder job) {
         switch (scope) {
-            case Scope.Shares _ -> message.setBlocks(StoredBlocksMessage.getDefaultInstance());
-            case Scope.StoredBlock stored ->
+            case JobScope.Shares _ -> message.setBlocks(StoredBlocksMessage.getDefaultInstance());
+            case JobScope.StoredBlock stored ->
                     message.setBlock(
                             StoredBlockMessage.newBuilder()
                                     .setMeta(BlockMetaCodec.encode(stored.meta(), message.getTenant(), job))
@@ -109,21 +109,21 @@ final class JobCodec {
                                     .setToRowGroup(stored.toRowGroup())
                                     .setFromStripe(stored.stripes().from())
                                     .setToStripe(stored.stripes().to()));
-            case Scope.Places places when places.recent().isEmpty() -> {
+            case JobScope.Places places when places.recent().isEmpty() -> {
                 StoredBlocksMessage.Builder blocks = StoredBlocksMessage.newBuilder();
                 places.blocks()
                         .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, message.getTenant(), job)));
                 message.setBlocks(blocks);
             }
-            case Scope.Partitions recent -> message.setPartition(partitions(recent));
-            case Scope.Places _, Scope.Live _, Scope.LocalBlock _ ->
+            case JobScope.Partitions recent -> message.setPartition(partitions(recent));
+            case JobScope.Places _, JobScope.Live _, JobScope.LocalBlock _ ->
                     throw new IllegalArgumentException(
                             "a job on in-process recent data cannot be sent to another process");
         }
     }
 
     private static Window window(Task.OfTables<?> task) {
-        return SplitCodec.window(new Bounds(task.startNanos(), task.endNanos()));
+        return SplitTraceCodec.window(new Bounds(task.startNanos(), task.endNanos()));
     }
 
     private static SearchMessage search(SearchTask task) {
@@ -134,7 +134,7 @@ final class JobCodec {
                         .setSpansPerSpanSet(task.limits().spansPerSpanSet())
                         .setMaxBytes(task.limits().maxBytes())
                         .setSince(task.since()).setPositionsFrom(task.positionsFrom());
-        task.after().map(Positions::encode).ifPresent(search::setAfter);
+        task.after().map(PositionCodec::encode).ifPresent(search::setAfter);
         switch (task.question()) {
             case SearchTask.Question.TraceQlQuery query -> search.setQuery(query.text());
             case SearchTask.Question.Tags tags ->
@@ -201,21 +201,21 @@ final class JobCodec {
      */
     static Job decode(JobMessage message) {
         SplitMessage split = message.getSplit();
-        Task<?> task = SplitCodec.task(split).orElseGet(() -> task(message));
-        Scope scope = split.getSharesCount() > 0 ? SplitCodec.shares(message) : scope(message);
+        Task<?> task = SplitTraceCodec.task(split).orElseGet(() -> task(message));
+        JobScope scope = split.getSharesCount() > 0 ? SplitTraceCodec.shares(message) : scope(message);
         TenantId tenant = new TenantId(message.getTenant());
         return switch (task) {
-            case Task.OfTables<?> scan -> new Job.Scan(tenant, scan, scope, SplitCodec.subset(split));
-            case PluginTask.Scan<?> scan -> new Job.PluginScan(tenant, scan, expect(Scope.Source.class, scope));
-            case PluginTask.Join<?> join -> new Job.PluginJoin(tenant, join, expect(Scope.Shares.class, scope));
-            case IndexTask<?> index -> new Job.Index(tenant, index, expect(Scope.Places.class, scope));
-            case Task.FindSplit find -> new Job.FindSplit(tenant, find, expect(Scope.Shares.class, scope));
-            case Task.OfRecent<?> recent -> new Job.Recent(tenant, recent, expect(Scope.Partitions.class, scope));
-            case Task.OfTraces<?> lookup -> new Job.Lookup(tenant, lookup, expect(Scope.Whole.class, scope));
+            case Task.OfTables<?> scan -> new Job.Scan(tenant, scan, scope, SplitTraceCodec.subset(split));
+            case PluginTask.Scan<?> scan -> new Job.PluginScan(tenant, scan, expect(JobScope.Source.class, scope));
+            case PluginTask.Join<?> join -> new Job.PluginJoin(tenant, join, expect(JobScope.Shares.class, scope));
+            case IndexTask<?> index -> new Job.Index(tenant, index, expect(JobScope.Places.class, scope));
+            case Task.FindSplit find -> new Job.FindSplit(tenant, find, expect(JobScope.Shares.class, scope));
+            case Task.OfRecent<?> recent -> new Job.Recent(tenant, recent, expect(JobScope.Partitions.class, scope));
+            case Task.OfTraces<?> lookup -> new Job.Lookup(tenant, lookup, expect(JobScope.Whole.class, scope));
         };
     }
 
-    static <S extends Scope> S expect(Class<S> kind, Scope scope) {
+    static <S extends JobScope> S expect(Class<S> kind, JobScope scope) {
         if (!kind.isInstance(scope)) {
             throw new IllegalArgumentException(
                     "its task does not fit its scope: expected " + kind.getSimpleName() + ", got " + scope.getClass().getSimpleName());
@@ -234,18 +234,18 @@ final class JobCodec {
             case VALUES -> values(message.getValues());
             case FIND ->
                     new Task.FindTraces(
-                            message.getFind().getIdsList().stream().map(Positions::id).toList());
+                            message.getFind().getIdsList().stream().map(PositionCodec::id).toList());
             case READ ->
                     new Task.ReadTrace(
-                            Positions.id(message.getRead().getId()),
+                            PositionCodec.id(message.getRead().getId()),
                             ofTrace(message.getRead().getFilter()),
                             span(message.getRead().getBegin()),
                             message.getRead().getMaxBytes());
-            case READ_TRACES -> new Task.ReadTraces(SplitCodec.ids(message.getReadTraces().getIds()), message.getReadTraces().getMaxBytes());
+            case READ_TRACES -> new Task.ReadTraces(SplitTraceCodec.ids(message.getReadTraces().getIds()), message.getReadTraces().getMaxBytes());
             case OUTLINE -> {
                 ReadOutlineMessage outline = message.getOutline();
                 yield new Task.ReadOutline(
-                        Positions.id(outline.getId()),
+                        PositionCodec.id(outline.getId()),
                         ofTrace(outline.getFilter()),
                         outline.getBegin(),
                         outline.getMaxBytes());
@@ -283,7 +283,7 @@ final class JobCodec {
                 .since(message.getSince()).withPositionsFrom(message.getPositionsFrom())
                 .after(
                         message.hasAfter()
-                                ? Optional.of(Positions.decode(message.getAfter()))
+                                ? Optional.of(PositionCodec.decode(message.getAfter()))
                                 : Optional.empty(),
                         0);
     }
@@ -336,16 +336,16 @@ final class JobCodec {
         return text.isEmpty() ? SpanFilter.ALL : SpanFilter.of(text, Integer.MAX_VALUE);
     }
 
-    static Scope scope(JobMessage message) {
+    static JobScope scope(JobMessage message) {
         return switch (message.getScopeCase()) {
             case BLOCK ->
-                    new Scope.StoredBlock(
+                    new JobScope.StoredBlock(
                             BlockMetaCodec.decode(message.getBlock().getMeta(), message),
                             message.getBlock().getFromRowGroup(),
                             message.getBlock().getToRowGroup(),
                             stripes(message.getBlock()));
             case BLOCKS ->
-                    new Scope.Places(
+                    new JobScope.Places(
                             List.of(),
                             message.getBlocks().getMetasList().stream()
                                     .map(meta -> BlockMetaCodec.decode(meta, message))
@@ -361,7 +361,7 @@ final class JobCodec {
                 : new Stripes(block.getFromStripe(), block.getToStripe());
     }
 
-    private static PartitionMessage partitions(Scope.Partitions scope) {
+    private static PartitionMessage partitions(JobScope.Partitions scope) {
         List<Integer> numbers = scope.numbers();
         return PartitionMessage.newBuilder()
                 .setPartition(numbers.getFirst())
@@ -372,13 +372,13 @@ final class JobCodec {
                 .build();
     }
 
-    private static Scope.Partitions partitions(PartitionMessage message) {
+    private static JobScope.Partitions partitions(PartitionMessage message) {
         List<Integer> numbers = new ArrayList<>(message.getFurtherPartitionsList());
         numbers.addFirst(message.getPartition());
-        return new Scope.Partitions(
+        return new JobScope.Partitions(
                 numbers,
-                StoredBlocks.of(message.getStored())
-                        .withNaming(StoredBlocks.Naming.valueOf(message.getNaming().name()))
+                ExcludedStoredBlocks.of(message.getStored())
+                        .withNaming(ExcludedStoredBlocks.Naming.valueOf(message.getNaming().name()))
                         .since(message.getStoredSinceNanos(), block -> false));
     }
 }

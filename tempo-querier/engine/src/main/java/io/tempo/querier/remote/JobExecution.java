@@ -13,7 +13,7 @@ import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.JobTooLargeException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +72,7 @@ record JobExecution(int maxMessageBytes) {
                                     + " for less");
         } catch (CancellationException e) {
             return failure(JobFailureKind.LOST, "the job was cancelled");
-        } catch (SplitJobException e) {
+        } catch (JobTooLargeException e) {
             RecentJobOutcome.Builder split = failure(JobFailureKind.SPLIT, e.getMessage());
             split.getFailedBuilder().setPartitionsPerJob(e.partitionsPerJob());
             return split;

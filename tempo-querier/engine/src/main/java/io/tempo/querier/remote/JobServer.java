@@ -18,11 +18,11 @@ import io.tempo.core.jobs.JobsGrpc;
 import io.tempo.core.jobs.NoMoreJobs;
 import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
-import io.tempo.core.server.Access;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.StoredSections;
 
 import org.slf4j.Logger;
@@ -67,7 +67,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                         // Answers are decoded where they arrive.
                         .useBlockingTaskExecutor(true)
                         .build(),
-                Access.INTERNAL);
+                RoutePermission.INTERNAL);
     }
 
     @Override
@@ -285,7 +285,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             Optional<Job> again =
                     StoredSections.nextAttempt(job.assignment.job(), job.sent, job.attempt, result);
             if (again.isEmpty()) {
-                JobWork work = result.work();
+                JobWorkStats work = result.work();
                 for (int attempt = 1; attempt < job.attempt; attempt++) {
                     work = work.ranAgain("the live-store had to be told of stored sections");
                 }

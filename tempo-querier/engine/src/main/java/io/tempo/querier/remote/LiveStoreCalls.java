@@ -11,9 +11,9 @@ import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobTooLargeException;
 import io.tempo.querier.job.PluginTask;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private final LiveStoreClient client;
     private final Job job;
-    private final Scope.Partitions scope;
+    private final JobScope.Partitions scope;
     private final JobControl control;
     private final RecentJob message;
     private final Queue<LiveStoreMember> candidates;
@@ -65,7 +65,7 @@ final class LiveStoreCalls implements AutoCloseable {
             RecentJob message) {
         this.client = client;
         this.job = job;
-        this.scope = (Scope.Partitions) job.scope();
+        this.scope = (JobScope.Partitions) job.scope();
         this.control = control;
         this.candidates = new ArrayDeque<>(candidates);
         this.message = message;
@@ -231,7 +231,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 // It has moved to somebody who is not known yet.
                 client.misplaced();
                 if (job.isSplittable()) {
-                    throw new SplitJobException(reason.getMessage());
+                    throw new JobTooLargeException(reason.getMessage());
                 }
                 // Or several live-stores advertise this address, and another one has answered.
                 problems.add(

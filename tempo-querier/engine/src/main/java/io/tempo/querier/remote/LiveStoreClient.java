@@ -20,8 +20,8 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobTooLargeException;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -97,12 +97,12 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
     @Override
     public JobResult run(Job job, JobControl control) {
-        if (!(job.scope() instanceof Scope.Partitions scope)) {
+        if (!(job.scope() instanceof JobScope.Partitions scope)) {
             throw new IllegalArgumentException("a live-store job must name partitions");
         }
         List<LiveStoreMember> candidates = candidates(scope.numbers());
         if (candidates.isEmpty() && job.isSplittable()) {
-            throw new SplitJobException("no live-store has all " + scope.name());
+            throw new JobTooLargeException("no live-store has all " + scope.name());
         }
         if (candidates.isEmpty()) {
             ownersDoubtful.run();

@@ -11,14 +11,14 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.OwnLengthLimit;
-import io.tempo.querier.PartitionReader;
+import io.tempo.core.server.RequestLengthOverride;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.querier.PartitionJobRunner;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.StoredBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +43,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
 
     private static final Duration STOP_TIME = Duration.ofSeconds(10);
 
-    private final PartitionReader reader;
+    private final PartitionJobRunner reader;
     private final Settings settings;
     private final ExecutorService workers;
     private volatile Scans scans;
@@ -61,7 +61,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
     public record Settings(
             int maxJobs, int maxRequestBytes, int maxAnswerBytes) {}
 
-    public LiveStoreServer(PartitionReader reader, Settings settings) {
+    public LiveStoreServer(PartitionJobRunner reader, Settings settings) {
         this.reader = reader;
         this.settings = settings;
         this.workers = threads("recent-", settings.maxJobs());
@@ -78,7 +78,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
     }
 
     /**
-     * Also takes scans of stored blocks from identical instances; see {@link SpreadScans}. They have
+     * Also takes scans of stored blocks from identical instances; see {@link ReplicaScanRouter}. They have
      * threads of their own, since they wait for the bucket.
      *
      * @param concurrency scans at a time; more are turned away
@@ -97,7 +97,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .maxRequestMessageLength(settings.maxRequestBytes())
                         .build(),
-                Access.INTERNAL,
+                RoutePermission.INTERNAL,
                 service ->
                         service.decorate(
                                 (next, ctx, request) -> {
@@ -106,7 +106,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                                     ctx.clearRequestTimeout();
                                     return next.serve(ctx, request);
                                 }),
-                OwnLengthLimit::new);
+                RequestLengthOverride::new);
     }
 
     @Override
@@ -134,7 +134,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
         private final RecentJob job;
         private final ServerCallStreamObserver<RecentJobOutcome> querier;
         private Duration lag = Duration.ZERO;
-        private StoredBlocks older = StoredBlocks.NONE;
+        private ExcludedStoredBlocks older = ExcludedStoredBlocks.NONE;
         private volatile boolean abandoned;
 
         Serving(RecentJob job, ServerCallStreamObserver<RecentJobOutcome> querier) {
@@ -177,9 +177,9 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
         }
 
         private JobResult read(Job asked, JobControl control) throws NotOwnedException {
-            PartitionReader.Outcome outcome = reader.run(asked, control);
+            PartitionJobRunner.Outcome outcome = reader.run(asked, control);
             lag = outcome.lag();
-            older = StoredBlocks.of(outcome.older());
+            older = ExcludedStoredBlocks.of(outcome.older());
             return outcome.result();
         }
 

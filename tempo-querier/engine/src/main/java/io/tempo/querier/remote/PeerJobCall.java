@@ -7,7 +7,7 @@ import io.tempo.core.peers.Member;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -38,7 +38,7 @@ record PeerJobCall(PeerClient client, Member member, Job job, JobControl control
      * @throws IOException if the member does not answer, or cannot read the store
      */
     RecentJobOutcome run() throws IOException {
-        boolean readsStore = !(job.scope() instanceof Scope.Partitions);
+        boolean readsStore = !(job.scope() instanceof JobScope.Partitions);
         var stub = client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class);
         Future<RecentJobOutcome> call = client.watch(member, stub.run(message()));
         long began = System.nanoTime();

@@ -10,8 +10,8 @@ import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.peers.Member;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.storage.blocks.TenantBlocks;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.StoredBlocks;
+import io.tempo.querier.job.ExcludedStoredBlocks;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.StoredSections;
 
 import java.time.Duration;
@@ -24,7 +24,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Creates the scopes of jobs on recent data in other processes. Each scope names the blocks that the query reads from the store, so that the other process leaves their spans out. Thread-safe.
+ * Creates the scopes of jobs on recent data in other processes. Each scope names the blocks that
+ * the query reads from the store, so that the other process leaves their spans out. Thread-safe.
  */
 final class PartitionScopes {
 
@@ -32,54 +33,56 @@ final class PartitionScopes {
     private static final int MOST_PARTITIONS = 32;
 
     /** By identity of the list: sorting a day's block ids costs more than a small query. */
-    private static final Cache<TenantBlocks, StoredBlocks> STORED =
+    private static final Cache<TenantBlocks, ExcludedStoredBlocks> STORED =
             Caffeine.newBuilder().weakKeys().build();
 
     /** Up to 32 kB of ids cost a job less than asking the live-stores for their sections. */
     private static final int MOST_NAMED = 2_000;
 
     /** For lists with more than that: the stored blocks that live-stores hold, by partitions. */
-    private static final Cache<TenantBlocks, Map<List<Integer>, StoredBlocks>> HELD =
+    private static final Cache<TenantBlocks, Map<List<Integer>, ExcludedStoredBlocks>> HELD =
             Caffeine.newBuilder().weakKeys().build();
 
-    /** Longer than members normally keep a block; see {@link StoredBlocks}. */
+    /** Longer than members normally keep a block; see {@link ExcludedStoredBlocks}. */
     private static final Duration NAMED_TO_PEERS = Duration.ofHours(1);
 
-    private static final Cache<TenantBlocks, StoredBlocks> STORED_LATELY =
+    private static final Cache<TenantBlocks, ExcludedStoredBlocks> STORED_LATELY =
             Caffeine.newBuilder().weakKeys().build();
 
     private PartitionScopes() {}
 
     /** Of the partitions of the span log, what is not in the listed blocks. */
-    static List<Scope.Partitions> of(PartitionOwnership owners, TenantBlocks listed, Instant now) {
-        StoredBlocks stored = storedSections(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
+    static List<JobScope.Partitions> of(
+            PartitionOwnership owners, TenantBlocks listed, Instant now) {
+        ExcludedStoredBlocks stored =
+                storedSections(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
         return owners.groups(MOST_PARTITIONS).stream()
-                .map(group -> new Scope.Partitions(group, stored))
+                .map(group -> new JobScope.Partitions(group, stored))
                 .toList();
     }
 
     /** Of an instance's recent data, what is not in the listed blocks. */
-    static Scope.Partitions of(Member peer, TenantBlocks listed, Instant now) {
-        return new Scope.Partitions(peer, storedLately(listed, now.minus(NAMED_TO_PEERS)));
+    static JobScope.Partitions of(Member peer, TenantBlocks listed, Instant now) {
+        return new JobScope.Partitions(peer, storedLately(listed, now.minus(NAMED_TO_PEERS)));
     }
 
-    private static StoredBlocks storedSections(TenantBlocks listed, Instant oldest) {
+    private static ExcludedStoredBlocks storedSections(TenantBlocks listed, Instant oldest) {
         if (HELD.getIfPresent(listed) == null && stored(listed, oldest).size() <= MOST_NAMED) {
             return stored(listed, oldest);
         }
         STORED.invalidate(listed);
-        return StoredBlocks.of(
+        return ExcludedStoredBlocks.of(
                 new StoredSections(
                         block -> isStored(listed, block),
                         () -> collectStored(listed, oldest),
                         HELD.get(listed, _ -> new ConcurrentHashMap<>())));
     }
 
-    private static StoredBlocks storedLately(TenantBlocks listed, Instant oldest) {
+    private static ExcludedStoredBlocks storedLately(TenantBlocks listed, Instant oldest) {
         // A second later, since metas round their times.
         long sinceNanos = Instant.EPOCH.until(oldest.plusSeconds(1), NANOS);
         // The cached value must not refer to its key, so the test for older blocks is added later.
-        StoredBlocks named =
+        ExcludedStoredBlocks named =
                 STORED_LATELY.get(
                         listed,
                         _ -> collectStored(listed, oldest).since(sinceNanos, block -> false));
@@ -94,16 +97,16 @@ final class PartitionScopes {
      * Blocks that were made of sections of the span log: live ones, those that were merged into
      * live ones, and those that were compacted for another reason.
      */
-    private static StoredBlocks stored(TenantBlocks listed, Instant oldest) {
+    private static ExcludedStoredBlocks stored(TenantBlocks listed, Instant oldest) {
         return STORED.get(listed, _ -> collectStored(listed, oldest));
     }
 
-    private static StoredBlocks collectStored(TenantBlocks listed, Instant oldest) {
+    private static ExcludedStoredBlocks collectStored(TenantBlocks listed, Instant oldest) {
         Set<UUID> ids = new HashSet<>();
         listed.live().forEach(meta -> addIfRecent(meta, oldest, ids));
         listed.unmarked().forEach(meta -> addIfRecent(meta, oldest, ids));
         listed.compacted().forEach(block -> addIfRecent(block.meta(), oldest, ids));
-        return ids.isEmpty() ? StoredBlocks.NONE : StoredBlocks.of(ids);
+        return ids.isEmpty() ? ExcludedStoredBlocks.NONE : ExcludedStoredBlocks.of(ids);
     }
 
     private static void addIfRecent(BlockMeta meta, Instant oldest, Set<UUID> ids) {

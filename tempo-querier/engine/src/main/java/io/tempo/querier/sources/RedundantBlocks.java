@@ -7,7 +7,7 @@ import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.plan.ReadPlanner;
 
@@ -25,8 +25,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Finds the {@linkplain PossibleDuplicate blocks of Tempo 2} whose spans are all in other blocks,
- * so that queries can leave them out until compaction has deleted them. Thread-safe.
+ * Finds the {@linkplain PossiblyDuplicateBlock blocks of Tempo 2} whose spans are all in other
+ * blocks, so that queries can leave them out until compaction has deleted them. Thread-safe.
  */
 final class RedundantBlocks {
     private static final Logger log = LoggerFactory.getLogger(RedundantBlocks.class);
@@ -52,7 +52,7 @@ final class RedundantBlocks {
         Set<UUID> redundant = new HashSet<>();
         long bytesLeft = ReadPlanner.DUPLICATE_BYTES;
         int blocksLeft = ReadPlanner.DUPLICATE_BLOCKS;
-        for (PossibleDuplicate candidate : blocks.possibleDuplicates()) {
+        for (PossiblyDuplicateBlock candidate : blocks.possibleDuplicates()) {
             if (candidate.block().hasPossibleDuplicates()) {
                 continue; // Replicas repeat only a few requests of a block.
             }
@@ -68,7 +68,7 @@ final class RedundantBlocks {
         return redundant;
     }
 
-    private boolean isRedundant(PossibleDuplicate candidate) throws InterruptedException {
+    private boolean isRedundant(PossiblyDuplicateBlock candidate) throws InterruptedException {
         List<BlockIdentity> key = candidate.blocks().stream().map(BlockMeta::identity).toList();
         Boolean known = results.getIfPresent(key);
         if (known != null) {
@@ -87,7 +87,7 @@ final class RedundantBlocks {
         }
     }
 
-    private boolean compare(PossibleDuplicate candidate) throws InterruptedException {
+    private boolean compare(PossiblyDuplicateBlock candidate) throws InterruptedException {
         BlockMeta block = candidate.block();
         try {
             return DuplicateSpans.areAll(store, candidate);

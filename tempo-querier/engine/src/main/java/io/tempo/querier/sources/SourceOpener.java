@@ -37,8 +37,8 @@ public final class SourceOpener {
     }
 
     /** The current blocks and recent data of a tenant. */
-    public Sources open(TenantId tenant) throws InterruptedException {
-        Sources sources = Sources.open(tenant, recent, blocks, clock.instant());
+    public TenantSources open(TenantId tenant) throws InterruptedException {
+        TenantSources sources = TenantSources.open(tenant, recent, blocks, clock.instant());
         try {
             return sources.without(redundant.among(sources.listed()));
         } catch (InterruptedException | RuntimeException | Error e) {

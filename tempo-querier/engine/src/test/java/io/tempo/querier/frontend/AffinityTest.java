@@ -9,9 +9,9 @@ import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,8 @@ import java.util.stream.IntStream;
 @Timeout(300)
 final class AffinityTest {
 
-    private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);
+    private static final JobResult DONE =
+            new JobResult(new Answer.Places(List.of()), JobWorkStats.NONE);
     private static final List<PlannedJob> JOBS =
             IntStream.range(0, 600).mapToObj(AffinityTest::job).toList();
 
@@ -53,7 +54,7 @@ final class AffinityTest {
     private static final SearchTask TASK = FrontendKit.search("{ }", 1);
 
     private static PlannedJob job(int number) {
-        Scope scope = FrontendKit.rowGroup(number / 6, number % 6);
+        JobScope scope = FrontendKit.rowGroup(number / 6, number % 6);
         return PlannedJob.of(new Job.Scan(new TenantId("t"), TASK, scope));
     }
 

@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,7 +14,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.split.Neighbours;
+import io.tempo.core.split.NeighbourBlocks;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -94,8 +94,11 @@ final class CopyFilesTest {
     private void index(Predicate<TraceId> knownAsSplit) throws IOException {
         for (BlockMeta block : kit.live) {
             TraceIds split =
-                    Neighbours.sharedTraces(
-                            kit.indexes.blocks(), block, Neighbours.of(block, kit.live), TRACES);
+                    NeighbourBlocks.sharedTraces(
+                            kit.indexes.blocks(),
+                            block,
+                            NeighbourBlocks.of(block, kit.live),
+                            TRACES);
             assertThat(split.size()).isEqualTo(TRACES / 100);
             kit.indexes.writeBlockIndex(
                     block,

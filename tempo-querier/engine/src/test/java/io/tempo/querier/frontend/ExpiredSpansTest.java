@@ -81,7 +81,10 @@ final class ExpiredSpansTest {
                     FrontendKit.search("{ name = \"parent\" } !> { name = \"child\" }", 10);
             assertThat(
                             kit.frontend
-                                    .search(FrontendKit.query(), orphans, PartialAnswers.unwanted())
+                                    .search(
+                                            FrontendKit.query(),
+                                            orphans,
+                                            PartialResultListener.unwanted())
                                     .traces())
                     .extracting(trace -> trace.traceId().low())
                     .containsExactly(2L);
@@ -162,7 +165,7 @@ final class ExpiredSpansTest {
                     FrontendKit.query(),
                     FrontendKit.series("{ } | count_over_time()"),
                     0,
-                    PartialAnswers.unwanted());
+                    PartialResultListener.unwanted());
         } finally {
             assertThat(closed).hasValue(opened.get());
             assertThat(kit.answers.used()).isZero();

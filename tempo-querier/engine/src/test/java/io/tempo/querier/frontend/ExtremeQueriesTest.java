@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -206,7 +206,8 @@ final class ExtremeQueriesTest {
                 () ->
                         Thread.getAllStackTraces().values().stream()
                                 .flatMap(Arrays::stream)
-                                .anyMatch(frame -> frame.getClassName().endsWith(".CheckedText")));
+                                .anyMatch(frame ->
+                                        frame.getClassName().endsWith(".InterruptibleText")));
         return search;
     }
 

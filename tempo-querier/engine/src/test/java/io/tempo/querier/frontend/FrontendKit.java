@@ -40,11 +40,11 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -300,7 +300,7 @@ public final class FrontendKit {
                 QueryContext.Operation.SEARCH,
                 "a test",
                 timeout,
-                Explanation.NONE);
+                ExplainListener.NONE);
     }
 
     /** Somebody who waits until {@code gone}, and has an answer as soon as it is there. */
@@ -332,7 +332,7 @@ public final class FrontendKit {
     public String searchText(String query, int limit) throws InterruptedException {
         StringBuilder text = new StringBuilder();
         for (var trace :
-                frontend.search(query(), search(query, limit), PartialAnswers.unwanted())
+                frontend.search(query(), search(query, limit), PartialResultListener.unwanted())
                         .traces()) {
             text.append("TraceMatch[").append(trace.durationNanos()).append(' ');
             text.append(TextFormat.printer().emittingSingleLine(true).printToString(trace.toProto(true))).append("]\n");
@@ -343,14 +343,14 @@ public final class FrontendKit {
     /** Answers of a metrics query, as somebody outside of the package can compare them. */
     public String seriesText(String query) throws InterruptedException {
         StringBuilder text = new StringBuilder();
-        var answer = frontend.metrics(query(), series(query), 0, PartialAnswers.unwanted());
+        var answer = frontend.metrics(query(), series(query), 0, PartialResultListener.unwanted());
         answer.series().forEach(s -> text.append(s.toTimeSeries(answer.axis(), 0, answer.axis().intervals())));
         return text.toString();
     }
 
     /** What could not be read for a search, as somebody outside of the package can see it. */
     public List<String> unreadable(String query) throws InterruptedException {
-        return frontend.search(query(), search(query, 10), PartialAnswers.unwanted())
+        return frontend.search(query(), search(query, 10), PartialResultListener.unwanted())
                 .work()
                 .caveats()
                 .missing();
@@ -358,14 +358,14 @@ public final class FrontendKit {
 
     /** How many jobs a metrics query over all data takes. */
     public long metricsJobs() throws InterruptedException {
-        return frontend.metrics(query(), series("{ } | rate()"), 0, PartialAnswers.unwanted())
+        return frontend.metrics(query(), series("{ } | rate()"), 0, PartialResultListener.unwanted())
                 .work()
                 .jobs();
     }
 
     /** How many tables a search for some traces looks at. */
     public int tablesSearched(String query) throws InterruptedException {
-        return frontend.search(query(), search(query, 5), PartialAnswers.unwanted())
+        return frontend.search(query(), search(query, 5), PartialResultListener.unwanted())
                 .work()
                 .work()
                 .rowGroups();
@@ -373,12 +373,12 @@ public final class FrontendKit {
 
     /** Up to when a search has seen all that arrived; 0 if it cannot say. */
     public long seenMoment() throws InterruptedException {
-        return frontend.search(query(), search("{ }", 1), PartialAnswers.unwanted()).moment();
+        return frontend.search(query(), search("{ }", 1), PartialResultListener.unwanted()).moment();
     }
 
     /** A search that somebody waits for until {@code gone}. */
     public void searchUntil(AtomicBoolean gone, String query) throws InterruptedException {
-        frontend.search(query(gone, Duration.ZERO), search(query, 10), PartialAnswers.unwanted());
+        frontend.search(query(gone, Duration.ZERO), search(query, 10), PartialResultListener.unwanted());
     }
 
     /** Names of all tags and values of one, as somebody outside of the package can compare them. */
@@ -394,7 +394,7 @@ public final class FrontendKit {
                                 START,
                                 END,
                                 true),
-                        PartialAnswers.unwanted());
+                        PartialResultListener.unwanted());
         var values =
                 frontend.tagValues(
                         query(),
@@ -406,7 +406,7 @@ public final class FrontendKit {
                                 START,
                                 END,
                                 true),
-                        PartialAnswers.unwanted());
+                        PartialResultListener.unwanted());
         Map<AttributeScope, Set<String>> sorted = new TreeMap<>();
         names.found().names().forEach((scope, keys) -> sorted.put(scope, new TreeSet<>(keys)));
         return sorted
@@ -416,15 +416,15 @@ public final class FrontendKit {
 
     /** A trace by id from recent data alone. */
     public String recentTraceText(String hex) throws InterruptedException {
-        return traceText(hex, TraceQuery.Where.RECENT_ONLY);
+        return traceText(hex, TraceByIdQuery.Where.RECENT_ONLY);
     }
 
     /** A trace by id, as somebody outside of the package can compare it. */
     public String traceText(String hex) throws InterruptedException {
-        return traceText(hex, TraceQuery.Where.EVERYWHERE);
+        return traceText(hex, TraceByIdQuery.Where.EVERYWHERE);
     }
 
-    private String traceText(String hex, TraceQuery.Where where) throws InterruptedException {
+    private String traceText(String hex, TraceByIdQuery.Where where) throws InterruptedException {
         return trace(TraceId.fromHex(hex), where, SpanFilter.ALL, 0).trace().toString();
     }
 
@@ -435,7 +435,7 @@ public final class FrontendKit {
 
     /** The spans that match of a trace from everywhere, as somebody outside of the package can see it. */
     public CutTrace trace(TraceId id, SpanFilter filter, long maxBytes) throws InterruptedException {
-        TraceAnswer answer = trace(id, TraceQuery.Where.EVERYWHERE, filter, maxBytes);
+        TraceAnswer answer = trace(id, TraceByIdQuery.Where.EVERYWHERE, filter, maxBytes);
         return new CutTrace(answer.trace(), answer.tooLarge());
     }
 
@@ -443,11 +443,11 @@ public final class FrontendKit {
     public record CutTrace(TracesData trace, boolean isCut) {}
 
     private TraceAnswer trace(
-            TraceId id, TraceQuery.Where where, SpanFilter filter, long maxBytes)
+            TraceId id, TraceByIdQuery.Where where, SpanFilter filter, long maxBytes)
             throws InterruptedException {
         return frontend.findTrace(
                 query(),
-                new TraceQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, maxBytes),
+                new TraceByIdQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, maxBytes),
                 filter);
     }
 
@@ -459,8 +459,8 @@ public final class FrontendKit {
         TraceLookup.Outlined found =
                 frontend.outline(
                         query(),
-                        new TraceQuery(
-                                id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0),
+                        new TraceByIdQuery(
+                                id, TraceByIdQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0),
                         SpanFilter.ALL,
                         maxSpans);
         long[] starts = found.outline().column(TraceOutline.Column.START);
@@ -475,22 +475,22 @@ public final class FrontendKit {
     }
 
     /** A row group of a stored block that does not exist. */
-    static Scope rowGroup(int block, int rowGroup) {
+    static JobScope rowGroup(int block, int rowGroup) {
         BlockMeta meta =
                 new BlockMeta(
                         "vParquet5", new UUID(7, 1000L * block), "t", Instant.EPOCH, Instant.EPOCH,
                         1, 1, 1, rowGroup + 1, 1, 1, List.of(), 1, List.of(), List.of(), 0,
                         HashRange.ALL);
-        return new Scope.StoredBlock(meta, rowGroup, rowGroup + 1);
+        return new JobScope.StoredBlock(meta, rowGroup, rowGroup + 1);
     }
 
     /** A block in which traces are looked up; it has no files. */
-    static Scope.Places storedPlace() {
-        return new Scope.Places(List.of(), List.of(rowGroup(0, 0).block().orElseThrow()));
+    static JobScope.Places storedPlace() {
+        return new JobScope.Places(List.of(), List.of(rowGroup(0, 0).block().orElseThrow()));
     }
 
     /** Spans of the query's view in which traces are looked up. */
-    static Scope.Places livePlace() {
-        return new Scope.Places(List.of(new MemoryPart(new UUID(0, 0), null)), List.of());
+    static JobScope.Places livePlace() {
+        return new JobScope.Places(List.of(new MemoryPart(new UUID(0, 0), null)), List.of());
     }
 }

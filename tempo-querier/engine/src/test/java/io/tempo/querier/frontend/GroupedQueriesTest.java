@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 import static io.tempo.querier.frontend.RandomBlocks.DAY;
 import static io.tempo.querier.frontend.RandomBlocks.SECOND;
 import static io.tempo.querier.frontend.RandomBlocks.START;
@@ -21,7 +21,7 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -30,7 +30,7 @@ import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.SourceOpener;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -141,10 +141,10 @@ final class GroupedQueriesTest {
     /** The results of a lookup by ID, a search, tag names and tag values. */
     static List<Object> lookups(IndexKit.Server server, boolean usesIndex)
             throws InterruptedException {
-        TraceQuery trace =
-                new TraceQuery(
+        TraceByIdQuery trace =
+                new TraceByIdQuery(
                         new TraceId(0, traceOf(3, 20)),
-                        TraceQuery.Where.EVERYWHERE,
+                        TraceByIdQuery.Where.EVERYWHERE,
                         Long.MIN_VALUE,
                         Long.MAX_VALUE,
                         0);
@@ -375,17 +375,17 @@ final class GroupedQueriesTest {
         BlockList list = new BlockList(Clock.systemUTC());
         list.update(IndexKit.TENANT, metas, Set.of(), List.of(), Set.of());
         IndexKit empty = new IndexKit();
-        try (Sources sources =
+        try (TenantSources sources =
                 new SourceOpener(empty.recent, list, empty.store, Clock.systemUTC())
                         .open(IndexKit.TENANT)) {
-            List<Scope.StoredBlock> jobs =
+            List<JobScope.StoredBlock> jobs =
                     JobPlanner.plan(List.of(sources), task, 100 << 20, 8).stream()
-                            .map(job -> (Scope.StoredBlock) job.job().scope())
+                            .map(job -> (JobScope.StoredBlock) job.job().scope())
                             .toList();
 
             assertThat(jobs.size()).isBetween(blocks, 50_000 + blocks);
-            assertThat(jobs.getFirst()).isEqualTo(new Scope.StoredBlock(metas.getLast(), 0, 1));
-            assertThat(jobs.getLast()).isEqualTo(new Scope.StoredBlock(metas.getFirst(), 0, 7));
+            assertThat(jobs.getFirst()).isEqualTo(new JobScope.StoredBlock(metas.getLast(), 0, 1));
+            assertThat(jobs.getLast()).isEqualTo(new JobScope.StoredBlock(metas.getFirst(), 0, 7));
             assertThat(jobs.stream().mapToInt(job -> job.toRowGroup() - job.fromRowGroup()).sum())
                     .isEqualTo(7 * blocks);
         }

@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.IndexKit.MEMORY_BYTES;
 import static io.tempo.querier.frontend.IndexKit.TENANT;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,12 +31,12 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.ScanScheduler;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PatientControl;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -66,7 +66,7 @@ final class IndexProperties {
     private static final int QUESTIONS = 60;
 
     /** What a query found, and how many jobs that took. */
-    private record Outcome(Object found, QueryWork work) {}
+    private record Outcome(Object found, QueryWorkStats work) {}
 
     private record Question(String text, Asking asking) {}
 
@@ -261,24 +261,25 @@ final class IndexProperties {
                                         server,
                                         query,
                                         window,
-                                        new Scope.StoredBlock(meta, 0, 1, new Stripes(0, cut)),
-                                        new Scope.StoredBlock(
+                                        new JobScope.StoredBlock(meta, 0, 1, new Stripes(0, cut)),
+                                        new JobScope.StoredBlock(
                                                 meta, 0, 1, new Stripes(cut, Stripes.COUNT))))
                         .as(query)
-                        .isEqualTo(found(server, query, window, new Scope.StoredBlock(meta, 0, 1)));
+                        .isEqualTo(
+                                found(server, query, window, new JobScope.StoredBlock(meta, 0, 1)));
             }
         }
     }
 
     private static Object found(
-            IndexKit.Server server, String query, long[] window, Scope... scopes) {
+            IndexKit.Server server, String query, long[] window, JobScope... scopes) {
         try {
             SearchTask task =
                     new SearchTask(
                             new SearchTask.Question.TraceQlQuery(query),
                             new SearchTask.Limits(window[0], window[1], 100_000, 3, 1L << 30));
             Set<ByteString> traces = new HashSet<>();
-            for (Scope scope : scopes) {
+            for (JobScope scope : scopes) {
                 JobResult result =
                         server.querier.run(new Job.Scan(TENANT, task, scope), new PatientControl());
                 assertThat(result.work().unreadable()).isEmpty();
@@ -498,8 +499,9 @@ final class IndexProperties {
     }
 
     private static Question trace(TraceId id) {
-        TraceQuery query =
-                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        TraceByIdQuery query =
+                new TraceByIdQuery(
+                        id, TraceByIdQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
         return new Question(
                 "trace " + id,
                 (frontend, usesIndex) -> {

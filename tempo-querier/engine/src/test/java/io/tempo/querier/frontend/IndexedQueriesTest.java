@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 import static io.tempo.querier.frontend.RandomBlocks.DAY;
 import static io.tempo.querier.frontend.RandomBlocks.SECOND;
 import static io.tempo.querier.frontend.RandomBlocks.START;
@@ -24,12 +24,12 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.frontend.context.QueryWork;
-import io.tempo.querier.frontend.index.IndexUse;
-import io.tempo.querier.job.BlockChoice;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
+import io.tempo.querier.frontend.index.IndexUsageStats;
+import io.tempo.querier.job.BlockScanDecision;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -38,7 +38,7 @@ import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.ReadPlan;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -183,10 +183,10 @@ final class IndexedQueriesTest {
 
     @Test
     void aTraceByIdReadsOneBloomFilter() throws Exception {
-        TraceQuery query =
-                new TraceQuery(
+        TraceByIdQuery query =
+                new TraceByIdQuery(
                         new TraceId(0, traceOf(3, 20)),
-                        TraceQuery.Where.EVERYWHERE,
+                        TraceByIdQuery.Where.EVERYWHERE,
                         Long.MIN_VALUE,
                         Long.MAX_VALUE,
                         0);
@@ -332,7 +332,7 @@ final class IndexedQueriesTest {
             assertThat(cut.totalRecords()).isGreaterThan(2);
             assertThat(explained.use)
                     .isEqualTo(
-                            new IndexUse(
+                            new IndexUsageStats(
                                     1,
                                     0,
                                     Map.of(),
@@ -341,7 +341,7 @@ final class IndexedQueriesTest {
                                     Map.of(
                                             "the index cannot answer or exclude it",
                                             1,
-                                            BlockChoice.UNUSABLE,
+                                            BlockScanDecision.UNUSABLE,
                                             1,
                                             "no index",
                                             1)));
@@ -432,8 +432,8 @@ final class IndexedQueriesTest {
     private static List<Coverage> coverages(IndexKit kit, String query)
             throws InterruptedException {
         List<Coverage> coverages = new ArrayList<>();
-        Explanation explanation =
-                new Explanation() {
+        ExplainListener explanation =
+                new ExplainListener() {
                     @Override
                     public void planned(ReadPlan plan) {
                         coverages.add(plan.coverage());
@@ -573,8 +573,8 @@ final class IndexedQueriesTest {
         }
     }
 
-    private static final class Explained implements Explanation {
-        IndexUse use;
+    private static final class Explained implements ExplainListener {
+        IndexUsageStats use;
 
         QueryContext query() {
             return new QueryContext(
@@ -586,20 +586,20 @@ final class IndexedQueriesTest {
         }
 
         @Override
-        public void indexed(IndexUse newUse) {
+        public void indexed(IndexUsageStats newUse) {
             use = newUse;
         }
 
         @Override
-        public void opened(List<Sources> sources) {}
+        public void opened(List<TenantSources> sources) {}
 
         @Override
         public void skipped(PlannedJob job, String reason) {}
 
         @Override
-        public void done(PlannedJob job, JobWork work) {}
+        public void done(PlannedJob job, JobWorkStats work) {}
 
         @Override
-        public void ended(QueryContext query, QueryWork work) {}
+        public void ended(QueryContext query, QueryWorkStats work) {}
     }
 }

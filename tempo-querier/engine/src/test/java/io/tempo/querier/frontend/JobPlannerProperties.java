@@ -7,11 +7,11 @@ import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Ownerships;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.sources.RecentSource;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -85,8 +85,8 @@ final class JobPlannerProperties {
     private static List<PlannedJob> plan(List<BlockMeta> blocks, long target, int slots) {
         BlockList list = new BlockList(Clock.systemUTC());
         blocks.forEach(meta -> list.add(TenantId.SINGLE_TENANT, meta));
-        Sources sources =
-                Sources.open(
+        TenantSources sources =
+                TenantSources.open(
                         TenantId.SINGLE_TENANT,
                         new RecentSource.Partitions(() -> Ownerships.withoutOwners(0)),
                         list,
@@ -114,14 +114,14 @@ final class JobPlannerProperties {
         for (PlannedJob job : jobs) {
             List<BlockMeta> of = new ArrayList<>();
             switch (job.job().scope()) {
-                case Scope.StoredBlock stored -> {
+                case JobScope.StoredBlock stored -> {
                     of.add(stored.meta());
                     for (int g = stored.fromRowGroup(); g < stored.toRowGroup(); g++) {
                         assertThat(seen.getOrDefault(stored.meta().blockId(), Set.of())).hasSize(g);
                         once(seen, stored.meta(), g);
                     }
                 }
-                case Scope.Places places -> {
+                case JobScope.Places places -> {
                     of.addAll(places.blocks());
                     assertThat(of.stream().mapToLong(BlockMeta::size).sum())
                             .isLessThanOrEqualTo(target);

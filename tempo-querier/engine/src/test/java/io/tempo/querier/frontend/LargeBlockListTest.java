@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,12 +15,12 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.BlockChoice;
+import io.tempo.querier.job.BlockScanDecision;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.remote.Wire;
 
@@ -51,18 +51,18 @@ final class LargeBlockListTest {
     private JobResult run(Job job) {
         if (!(job.task() instanceof IndexTask)) {
             scans.incrementAndGet();
-            return new JobResult(new Answer.Traces(List.of(), 0, List.of()), JobWork.NONE);
+            return new JobResult(new Answer.Traces(List.of(), 0, List.of()), JobWorkStats.NONE);
         }
         indexJobs.incrementAndGet();
-        List<BlockChoice> choices = new ArrayList<>();
-        for (BlockMeta block : ((Scope.Places) job.scope()).blocks()) {
-            BlockChoice choice = new BlockChoice(BlockChoice.MAY_MATCH);
+        List<BlockScanDecision> choices = new ArrayList<>();
+        for (BlockMeta block : ((JobScope.Places) job.scope()).blocks()) {
+            BlockScanDecision choice = new BlockScanDecision(BlockScanDecision.MAY_MATCH);
             choice.rowGroupCount = block.totalRecords();
             choice.rowGroups = new BitSet();
             choice.rowGroups.set(0, excludes ? 0 : block.totalRecords());
             choices.add(choice);
         }
-        return new JobResult(new Answer.Selection(choices, 1, Optional.empty()), JobWork.NONE);
+        return new JobResult(new Answer.Selection(choices, 1, Optional.empty()), JobWorkStats.NONE);
     }
 
     @Test

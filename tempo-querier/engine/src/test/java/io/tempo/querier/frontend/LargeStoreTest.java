@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -69,9 +69,9 @@ final class LargeStoreTest {
                             server.frontend
                                     .findTrace(
                                             FrontendKit.query(),
-                                            new TraceQuery(
+                                            new TraceByIdQuery(
                                                     id,
-                                                    TraceQuery.Where.EVERYWHERE,
+                                                    TraceByIdQuery.Where.EVERYWHERE,
                                                     Long.MIN_VALUE,
                                                     Long.MAX_VALUE,
                                                     0),

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanCopier;
@@ -42,7 +42,7 @@ import java.util.stream.IntStream;
 final class LogRecordProperties {
 
     private static final int QUERIES = 8;
-    private static final String RECORD = LoggedExceptions.CONDITION;
+    private static final String RECORD = LogRecordSpans.CONDITION;
 
     /** Each of these would match a record that counted as a span. */
     private static final List<String> FILTERS =
@@ -184,7 +184,10 @@ final class LogRecordProperties {
             throws InterruptedException {
         return server
                 .frontend
-                .search(FrontendKit.query(), task(query, ALL_TIME, 1000), PartialAnswers.unwanted())
+                .search(
+                        FrontendKit.query(),
+                        task(query, ALL_TIME, 1000),
+                        PartialResultListener.unwanted())
                 .traces()
                 .stream()
                 .map(TraceMatch::traceId)
@@ -207,9 +210,9 @@ final class LogRecordProperties {
             long time = spans.spanStartNanos[span] + random.nextInt(-1, 2) * 5L * MINUTE;
             out.service(random.nextBoolean() ? "web" : "logs");
             out.begin(trace, 1000 + record, spans.spanId[span])
-                    .name(LoggedExceptions.SPAN_NAME)
+                    .name(LogRecordSpans.SPAN_NAME)
                     .kind(TestSpans.INTERNAL)
-                    .status(LoggedExceptions.STATUS, "")
+                    .status(LogRecordSpans.STATUS, "")
                     .time(Math.clamp(time, START, START + (MINUTES - 1) * MINUTE), 0)
                     .event(0, "exception", Map.of("exception.type", "RangeError"))
                     .end();

@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 import static io.tempo.querier.frontend.RandomBlocks.DAY;
 import static io.tempo.querier.frontend.RandomBlocks.SECOND;
 import static io.tempo.querier.frontend.RandomBlocks.START;
@@ -124,8 +124,8 @@ final class LongRangeReadsTest {
 
     @Test
     void onlyTextSearchAddsJobsBeforeItsFirstResults() {
-        assertThat(patience("{ status = error }")).isEqualTo(RampUp.LONG_PATIENCE);
-        assertThat(patience("{ words(`timeout`) }")).isEqualTo(RampUp.PATIENCE);
+        assertThat(patience("{ status = error }")).isEqualTo(JobRampUp.LONG_PATIENCE);
+        assertThat(patience("{ words(`timeout`) }")).isEqualTo(JobRampUp.PATIENCE);
     }
 
     private static Duration patience(String query) {

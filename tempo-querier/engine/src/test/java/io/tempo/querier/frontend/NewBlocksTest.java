@@ -2,7 +2,7 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -113,8 +113,8 @@ final class NewBlocksTest {
             kit.recent = new RecentSource.InProcess(_ -> new FixedView(ids, parts, () -> {}));
         }
         List<Long> atOnce = new ArrayList<>();
-        PartialAnswers<SearchAnswer> client =
-                new PartialAnswers<>() {
+        PartialResultListener<SearchAnswer> client =
+                new PartialResultListener<>() {
                     @Override
                     public void changed(Supplier<SearchAnswer> soFar) {}
 

@@ -2,14 +2,14 @@ package io.tempo.querier.frontend;
 
 import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.START;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 import static io.tempo.querier.frontend.WholeTraceProperties.ALL_TIME;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.testing.TestSpans;
@@ -17,7 +17,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SeriesTask;
 
 import net.jqwik.api.Example;
@@ -124,7 +124,7 @@ final class OtherSpansProperties {
             kit.write(spans.columns());
         }
         kit.indexAll();
-        List<Scope> scanned = new CopyOnWriteArrayList<>();
+        List<JobScope> scanned = new CopyOnWriteArrayList<>();
         kit.onJob(job -> {
             if (job instanceof Job.Scan && job.task() instanceof SeriesTask) {
                 scanned.add(job.scope());
@@ -206,10 +206,10 @@ final class OtherSpansProperties {
     private static void write(Sent one, TestSpans out) {
         out.resource(one.ofResource.equals(NIL) ? Map.of() : Map.of("x", one.ofResource));
         out.begin(one.trace, one.id, one.parent)
-                .name(one.isRecord ? LoggedExceptions.SPAN_NAME : "span")
+                .name(one.isRecord ? LogRecordSpans.SPAN_NAME : "span")
                 .time(START + 40 * MINUTE + one.start * SECOND, one.seconds * SECOND);
         if (one.isRecord) {
-            out.status(LoggedExceptions.STATUS, "").event(0, "exception", Map.of());
+            out.status(LogRecordSpans.STATUS, "").event(0, "exception", Map.of());
         } else if (!one.ofSpan.equals(NIL)) {
             out.attribute("x", one.ofSpan);
         }

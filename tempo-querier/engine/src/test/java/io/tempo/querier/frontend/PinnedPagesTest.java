@@ -35,11 +35,11 @@ final class PinnedPagesTest {
 
         TracesData.Builder found = TracesData.newBuilder();
         int pages = 0;
-        Optional<TraceQuery> rest =
+        Optional<TraceByIdQuery> rest =
                 Optional.of(
-                        new TraceQuery(
+                        new TraceByIdQuery(
                                 TRACE,
-                                TraceQuery.Where.WITH_PINS,
+                                TraceByIdQuery.Where.WITH_PINS,
                                 Long.MIN_VALUE,
                                 Long.MAX_VALUE,
                                 0));

@@ -13,13 +13,13 @@ import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.LostJobException;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceLocation;
 
@@ -123,11 +123,12 @@ final class QueriesAtOnceTest {
         }
 
         private PlannedJob job(int index, int kind) {
-            Scope.Whole scope =
+            JobScope.Whole scope =
                     switch (kind) {
                         case 0 -> FrontendKit.livePlace();
                         case 1 -> FrontendKit.storedPlace();
-                        default -> new Scope.Partitions(List.of(index), StoredBlocks.NONE);
+                        default ->
+                                new JobScope.Partitions(List.of(index), ExcludedStoredBlocks.NONE);
                     };
             Task.FindTraces task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
             return PlannedJob.ofAnyTime(new Job.Lookup(new TenantId("t"), task, scope), "a place");
@@ -148,7 +149,7 @@ final class QueriesAtOnceTest {
             List<String> unreadable = readable ? List.of() : List.of("block " + index);
             List<TraceLocation> places = Collections.nCopies(index % 3 == 0 ? 200 : 1, place);
             return new JobResult(
-                    new Answer.Places(places), JobWork.NONE.withUnreadable(unreadable));
+                    new Answer.Places(places), JobWorkStats.NONE.withUnreadable(unreadable));
         }
 
         /** Whether another of a job's few attempts may fail. */

@@ -10,14 +10,14 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.Querier;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryTimeoutException;
 import io.tempo.querier.frontend.queue.JobQueue;
@@ -28,7 +28,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,7 +77,7 @@ final class QueryFrontendTest {
     private static SearchAnswer search(FrontendKit kit, QueryContext query, String text, int limit)
             throws InterruptedException {
         return kit.frontend.search(
-                query, FrontendKit.search(text, limit), PartialAnswers.unwanted());
+                query, FrontendKit.search(text, limit), PartialResultListener.unwanted());
     }
 
     @Test
@@ -114,7 +114,7 @@ final class QueryFrontendTest {
                                     FrontendKit.query(),
                                     FrontendKit.series("{ } | count_over_time()"),
                                     0,
-                                    PartialAnswers.unwanted());
+                                    PartialResultListener.unwanted());
                     double sum = 0;
                     for (double value : answer.series().getFirst().values()) {
                         sum += value;
@@ -175,8 +175,8 @@ final class QueryFrontendTest {
                     SearchAnswer answer = search(kit, FrontendKit.query(), "{ }", 1000);
                     assertThat(answer.work().caveats().missing()).containsExactly("block 4 is away");
                     assertThat(answer.work().completedJobs()).isLessThan(answer.work().jobs());
-                    assertThat(Outcomes.ofQueries(kit.meters).counts())
-                            .isEqualTo(new Outcomes.Counts(0, 1, "block 4 is away"));
+                    assertThat(OutcomeCounter.ofQueries(kit.meters).counts())
+                            .isEqualTo(new OutcomeCounter.Counts(0, 1, "block 4 is away"));
                 });
     }
 
@@ -386,7 +386,7 @@ final class QueryFrontendTest {
                                         "{ }",
                                         10))
                 .isInstanceOf(QueryTimeoutException.class);
-        assertThat(Outcomes.ofQueries(kit.meters).counts().failed()).isOne();
+        assertThat(OutcomeCounter.ofQueries(kit.meters).counts().failed()).isOne();
     }
 
     @Test
@@ -472,9 +472,9 @@ final class QueryFrontendTest {
                             .isInstanceOf(AnswerTooLargeException.class)
                             .hasMessageContaining("ask for fewer traces");
                     assertThat(search(kit, FrontendKit.query(), "{ }", 5).traces()).hasSize(5);
-                    assertThat(Outcomes.ofQueries(kit.meters).counts())
+                    assertThat(OutcomeCounter.ofQueries(kit.meters).counts())
                             .as("a user's mistake is not counted")
-                            .isEqualTo(new Outcomes.Counts(1, 0, ""));
+                            .isEqualTo(new OutcomeCounter.Counts(1, 0, ""));
                 });
     }
 
@@ -505,7 +505,7 @@ final class QueryFrontendTest {
                         QueryContext.Operation.METRICS,
                         "a test",
                         Duration.ZERO,
-                        Explanation.NONE);
+                        ExplainListener.NONE);
         with(
                 kit,
                 TestQueriers.of(kit.store),
@@ -516,7 +516,7 @@ final class QueryFrontendTest {
                                     query,
                                     FrontendKit.series("{ } | rate() by (name)"),
                                     0,
-                                    PartialAnswers.unwanted());
+                                    PartialResultListener.unwanted());
                     long samples = answer.series().stream().mapToLong(Series::sampleCount).sum();
                     assertThat(samples).isPositive();
                     assertThat(kit.answers.used()).isGreaterThan(samples * 64);
@@ -564,7 +564,7 @@ final class QueryFrontendTest {
                         "{ }",
                         10);
         assertThat(answer.traces()).isEmpty();
-        assertThat(answer.work().work()).isEqualTo(JobWork.NONE);
+        assertThat(answer.work().work()).isEqualTo(JobWorkStats.NONE);
         assertThat(kit.blocks.blocks(new TenantId("nobody")).live()).isEmpty();
     }
 

@@ -7,12 +7,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.search.Caveats;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.Eventually;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,8 +46,9 @@ class QueryJournalTest {
         }
         Throwable failure = catchThrowable(query::check);
 
-        journal.ended(query, new QueryWork(1, 0, 1, 1, JobWork.NONE, Caveats.NONE), 0, failure);
+        journal.ended(
+                query, new QueryWorkStats(1, 0, 1, 1, JobWorkStats.NONE, Caveats.NONE), 0, failure);
 
-        assertThat(Outcomes.ofQueries(meters).counts().failed()).isEqualTo(failed);
+        assertThat(OutcomeCounter.ofQueries(meters).counts().failed()).isEqualTo(failed);
     }
 }

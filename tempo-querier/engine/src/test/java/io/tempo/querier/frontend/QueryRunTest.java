@@ -12,13 +12,13 @@ import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobTooLargeException;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
@@ -41,11 +41,13 @@ import java.util.stream.IntStream;
 @Timeout(300)
 final class QueryRunTest {
 
-    private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);
+    private static final JobResult DONE =
+            new JobResult(new Answer.Places(List.of()), JobWorkStats.NONE);
 
     private static final JobResult UNREADABLE =
             new JobResult(
-                    new Answer.Places(List.of()), JobWork.NONE.withUnreadable(List.of("a block")));
+                    new Answer.Places(List.of()),
+                    JobWorkStats.NONE.withUnreadable(List.of("a block")));
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final JobQueue queue = new JobQueue(10, new FrontendMetrics(registry));
@@ -60,14 +62,15 @@ final class QueryRunTest {
         merged.add(job.job());
     }
 
-    private static PlannedJob job(Scope.Whole scope) {
+    private static PlannedJob job(JobScope.Whole scope) {
         return PlannedJob.ofAnyTime(
-                new Job.Lookup(new TenantId("t"), new Task.FindTraces(List.of()), scope), "a place");
+                new Job.Lookup(new TenantId("t"), new Task.FindTraces(List.of()), scope),
+                "a place");
     }
 
     private static List<PlannedJob> jobs(int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> job(new Scope.Partitions(List.of(i), StoredBlocks.NONE)))
+                .mapToObj(i -> job(new JobScope.Partitions(List.of(i), ExcludedStoredBlocks.NONE)))
                 .toList();
     }
 
@@ -77,14 +80,13 @@ final class QueryRunTest {
 
     private CompletableFuture<Void> run(QueryRun.Plan plan, QueryContext query) {
         QueryRun run = new QueryRun(plan, queue, query, memory.open("t"));
-        return CompletableFuture.runAsync(
-                () -> {
-                    try (JobQueue.Admission admission = queue.admit("t")) {
-                        run.await(admission, plan.merger()::merge, () -> {});
-                    } catch (InterruptedException e) {
-                        throw new AssertionError(e);
-                    }
-                });
+        return CompletableFuture.runAsync(() -> {
+            try (JobQueue.Admission admission = queue.admit("t")) {
+                run.await(admission, plan.merger()::merge, () -> {});
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        });
     }
 
     @Test
@@ -92,8 +94,7 @@ final class QueryRunTest {
         int count = 200;
         queue.connect(100, 100, 0, new TestWorker(given::add));
         CompletableFuture<Void> query =
-                run(
-                        new TestMerger(this::merge, true).plan(jobs(count), count, 2));
+                run(new TestMerger(this::merge, true).plan(jobs(count), count, 2));
         JobQueue.Assignment first = given.take();
         for (int i = 0; i < 64; i++) {
             given.take().succeed(DONE);
@@ -122,26 +123,31 @@ final class QueryRunTest {
         Gauge waiting = registry.get("tempo_query_frontend_waiting_jobs").gauge();
         queue.connect(2, 2, 0, new TestWorker(given::add));
         CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs(10), 7, 1));
-        Eventually.value("two run, and five more may", waiting::value, jobs -> jobs == 5 && given.size() == 2);
+        Eventually.value(
+                "two run, and five more may",
+                waiting::value,
+                jobs -> jobs == 5 && given.size() == 2);
         for (int i = 0; i < 10; i++) {
             given.take().succeed(DONE);
         }
         query.join();
         assertThat(waiting.value()).isZero();
-        assertThat(registry.get("tempo_query_frontend_job_seconds_total").counter().count()).as("outlasts the query").isPositive();
+        assertThat(registry.get("tempo_query_frontend_job_seconds_total").counter().count())
+                .as("outlasts the query")
+                .isPositive();
     }
 
     /** A result of 0.75 MiB: one may wait in the memory for results, two may not. */
     private static JobResult large() {
-        return new JobResult(new Answer.Places(Collections.nCopies(6 << 10, null)), JobWork.NONE);
+        return new JobResult(
+                new Answer.Places(Collections.nCopies(6 << 10, null)), JobWorkStats.NONE);
     }
 
     @Test
     void aResultWithoutMemoryToWaitInIsComputedAgainWhenItIsNext() throws Exception {
         queue.connect(3, 3, 0, new TestWorker(given::add));
         List<PlannedJob> jobs = jobs(3);
-        CompletableFuture<Void> query =
-                run(new TestMerger(this::merge, true).plan(jobs, 3, 1));
+        CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs, 3, 1));
         List<JobQueue.Assignment> begun = List.of(given.take(), given.take(), given.take());
 
         begun.get(1).succeed(large());
@@ -176,8 +182,7 @@ final class QueryRunTest {
     @Test
     void aQueryThatFailsGivesBackTheMemoryOfItsWaitingResults() throws Exception {
         queue.connect(2, 2, 0, new TestWorker(given::add));
-        CompletableFuture<Void> query =
-                run(new TestMerger(this::merge, true).plan(jobs(2), 2, 1));
+        CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs(2), 2, 1));
         JobQueue.Assignment first = given.take();
         given.take().succeed(large());
         assertThat(memory.used()).isPositive();
@@ -191,13 +196,13 @@ final class QueryRunTest {
     void thePartsOfASplitJobAreMergedInItsPlace() throws Exception {
         queue.connect(100, 100, 0, new TestWorker(given::add));
         List<PlannedJob> single = jobs(5);
-        PlannedJob shared = job(new Scope.Partitions(List.of(1, 2, 3), StoredBlocks.NONE));
+        PlannedJob shared =
+                job(new JobScope.Partitions(List.of(1, 2, 3), ExcludedStoredBlocks.NONE));
         List<PlannedJob> jobs = List.of(single.getFirst(), shared, single.getLast());
-        CompletableFuture<Void> query =
-                run(new TestMerger(this::merge, true).plan(jobs, 9, 1));
+        CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs, 9, 1));
         List<JobQueue.Assignment> planned = List.of(given.take(), given.take(), given.take());
         planned.get(0).succeed(DONE);
-        planned.get(1).fail(new SplitJobException("too much data"));
+        planned.get(1).fail(new JobTooLargeException("too much data"));
         planned.get(2).succeed(DONE);
         List<JobQueue.Assignment> parts = List.of(given.take(), given.take(), given.take());
         parts.reversed().forEach(part -> part.succeed(DONE));
@@ -208,7 +213,7 @@ final class QueryRunTest {
     @Test
     void aPartThatIsSplitAgainKeepsItsPlace() throws Exception {
         CompletableFuture<Void> query = runShared(0, 1, 2, 3, 4, 5, 6);
-        given.take().fail(new SplitJobException("too much data", 3));
+        given.take().fail(new JobTooLargeException("too much data", 3));
         List<JobQueue.Assignment> parts = List.of(given.take(), given.take(), given.take());
         parts.get(2).succeed(DONE);
         parts.get(1).lost("its querier has gone");
@@ -222,7 +227,7 @@ final class QueryRunTest {
     @Test
     void aSplitGivesSmallerJobsWhateverSizeIsAskedFor() throws Exception {
         CompletableFuture<Void> query = runShared(0, 1);
-        given.take().fail(new SplitJobException("too much data", Integer.MAX_VALUE));
+        given.take().fail(new JobTooLargeException("too much data", Integer.MAX_VALUE));
         succeed(2);
         query.join();
         assertThat(mergedPartitions()).containsExactly(List.of(0), List.of(1));
@@ -230,13 +235,13 @@ final class QueryRunTest {
 
     private CompletableFuture<Void> runShared(Integer... partitions) {
         queue.connect(100, 100, 0, new TestWorker(given::add));
-        PlannedJob shared = job(new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
-        return run(
-                new TestMerger(this::merge, true).plan(List.of(shared), 9, 2));
+        PlannedJob shared =
+                job(new JobScope.Partitions(List.of(partitions), ExcludedStoredBlocks.NONE));
+        return run(new TestMerger(this::merge, true).plan(List.of(shared), 9, 2));
     }
 
     private List<List<Integer>> mergedPartitions() {
-        return merged.stream().map(job -> ((Scope.Partitions) job.scope()).numbers()).toList();
+        return merged.stream().map(job -> ((JobScope.Partitions) job.scope()).numbers()).toList();
     }
 
     private CompletableFuture<Void> runWithHeadStart(long nanos, Predicate<PlannedJob> needed) {
@@ -246,7 +251,7 @@ final class QueryRunTest {
                                 needed,
                                 this::merge,
                                 false,
-                                new RampUp(2, Duration.ofNanos(nanos), job -> true, () -> 1))
+                                new JobRampUp(2, Duration.ofNanos(nanos), job -> true, () -> 1))
                         .plan(jobs(50), 50, 1));
     }
 

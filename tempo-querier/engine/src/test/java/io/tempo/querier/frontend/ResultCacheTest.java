@@ -19,7 +19,7 @@ import io.tempo.querier.frontend.queue.LocalWorkers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -62,7 +62,7 @@ final class ResultCacheTest {
                     "{ } | quantile_over_time(duration, 0.5, 0.99) by (status)",
                     "{ kind = client } | compare({ status = error }, 3)");
 
-    private final List<Scope> scanned = new CopyOnWriteArrayList<>();
+    private final List<JobScope> scanned = new CopyOnWriteArrayList<>();
     private volatile UnaryOperator<JobResult> afterScan = UnaryOperator.identity();
     private FrontendKit kit;
     private LocalWorkers workers;
@@ -93,7 +93,7 @@ final class ResultCacheTest {
                         new SearchTask.Question.TraceQlQuery(query),
                         new SearchTask.Limits(start, end, limit, 3, 1L << 40));
         return kit.frontend
-                .search(FrontendKit.query(), task, PartialAnswers.unwanted())
+                .search(FrontendKit.query(), task, PartialResultListener.unwanted())
                 .traces()
                 .toString();
     }
@@ -103,7 +103,7 @@ final class ResultCacheTest {
         SeriesTask task = new SeriesTask(query, new MetricsRequest(axis, instant, 20, 1L << 40));
         return kit
                 .frontend
-                .metrics(FrontendKit.query(), task, 0, PartialAnswers.unwanted())
+                .metrics(FrontendKit.query(), task, 0, PartialResultListener.unwanted())
                 .series()
                 .stream()
                 .map(series -> series.toTimeSeries(axis, 0, axis.intervals()))
@@ -120,12 +120,12 @@ final class ResultCacheTest {
         TagValuesTask values =
                 new TagValuesTask(field, SpanFilter.ALL, limit, 0, start, end, usesIndex);
         return kit.frontend
-                        .tagNames(FrontendKit.query(), names, PartialAnswers.unwanted())
+                        .tagNames(FrontendKit.query(), names, PartialResultListener.unwanted())
                         .found()
                         .names()
                 + " "
                 + kit.frontend
-                        .tagValues(FrontendKit.query(), values, PartialAnswers.unwanted())
+                        .tagValues(FrontendKit.query(), values, PartialResultListener.unwanted())
                         .found()
                         .values();
     }
@@ -312,11 +312,12 @@ final class ResultCacheTest {
     void aSearchAmongSomeTracesLeavesNothing() throws Exception {
         start(FrontendKit.SMALL_JOBS);
         SearchTask all = FrontendKit.search("{ }", 1000);
-        kit.frontend.search(FrontendKit.query(), all.among(_ -> false), PartialAnswers.unwanted());
+        kit.frontend.search(
+                FrontendKit.query(), all.among(_ -> false), PartialResultListener.unwanted());
 
         assertThat(
                         kit.frontend
-                                .search(FrontendKit.query(), all, PartialAnswers.unwanted())
+                                .search(FrontendKit.query(), all, PartialResultListener.unwanted())
                                 .traces())
                 .hasSize(FrontendKit.TRACES);
     }

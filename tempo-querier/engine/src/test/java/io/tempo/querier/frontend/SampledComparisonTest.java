@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend;
 
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;

@@ -109,7 +109,8 @@ final class SearchPagesTest {
                                 "{ name = \"wanted\" } with (order=\"" + order + "\")"),
                         new SearchTask.Limits(START + DAY, START + DAYS * DAY, limit, 3, 1L << 40));
         SearchAnswer answer =
-                server.frontend.search(FrontendKit.query(), task, page, PartialAnswers.unwanted());
+                server.frontend.search(
+                        FrontendKit.query(), task, page, PartialResultListener.unwanted());
         assertThat(answer.traces()).hasSizeLessThanOrEqualTo(limit);
         return answer;
     }

@@ -16,7 +16,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.facts.RowGroupFacts;
-import io.tempo.core.facts.SelectedSpans;
+import io.tempo.core.facts.SelectedSpanFacts;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TableFacts;
 import io.tempo.core.facts.TraceFacts;
@@ -256,7 +256,7 @@ final class SelectedRowsTest {
         List<List<Long>> actual = new ArrayList<>();
         facts.facts.readSpans(wanted, pages, Job.PLAIN, into(expected, pages));
         facts.chunks = 0;
-        new SelectedSpans(facts, block.file().share(Job.PLAIN), key)
+        new SelectedSpanFacts(facts, block.file().share(Job.PLAIN), key)
                 .read(wanted, pages, into(actual, pages));
         assertThat(actual).isEqualTo(expected);
         return facts.chunks;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.testing.Eventually;
-import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.frontend.split.SharedJoinCache;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,9 +19,9 @@ final class SharedJoinsTest {
 
     private record Join(long memoryBytes) implements Cacheable {}
 
-    private final SharedJoins joins = new SharedJoins(FrontendKit.memory(1 << 30).pool());
+    private final SharedJoinCache joins = new SharedJoinCache(FrontendKit.memory(1 << 30).pool());
 
-    private Join get(SharedJoins.Joining<Join> joining) throws InterruptedException {
+    private Join get(SharedJoinCache.Joining<Join> joining) throws InterruptedException {
         return joins.get(new Key(), List.of(), Join.class, joining, () -> true);
     }
 
@@ -29,7 +29,7 @@ final class SharedJoinsTest {
     @ValueSource(booleans = {false, true})
     void aConcurrentRequestJoinsOnlyIfTheFirstFails(boolean fails) throws Exception {
         FutureTask<Join> second = new FutureTask<>(() -> get(() -> new Join(2)));
-        SharedJoins.Joining<Join> first =
+        SharedJoinCache.Joining<Join> first =
                 () -> {
                     Thread waiting = Thread.ofPlatform().start(second);
                     Eventually.until(

@@ -8,7 +8,7 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.split.FragmentSource;
-import io.tempo.core.split.SplitFinder;
+import io.tempo.core.split.SplitTraceFinder;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
@@ -103,17 +103,22 @@ final class SplitFinderProperties {
             places.add(FragmentSource.of(store, kit.write(spans.columns())));
         }
 
-        assertThat(SplitFinder.find(places, 40, 20_000, ReadThrottle.OPEN, () -> false).bySource())
+        assertThat(
+                        SplitTraceFinder.find(places, 40, 20_000, ReadThrottle.OPEN, () -> false)
+                                .bySource())
                 .extracting(TraceIds::size)
                 .containsOnly(500);
-        assertThat(SplitFinder.find(places, 40, 19_999, ReadThrottle.OPEN, () -> false).isCut())
+        assertThat(
+                        SplitTraceFinder.find(places, 40, 19_999, ReadThrottle.OPEN, () -> false)
+                                .isCut())
                 .isTrue();
         assertThat(find(places.subList(38, 40), 1)).extracting(TraceIds::size).containsOnly(500);
     }
 
     private static List<TraceIds> find(List<FragmentSource> places, int targets)
             throws IOException {
-        return SplitFinder.find(places, targets, Long.MAX_VALUE, ReadThrottle.OPEN, () -> false)
+        return SplitTraceFinder.find(
+                        places, targets, Long.MAX_VALUE, ReadThrottle.OPEN, () -> false)
                 .bySource();
     }
 }

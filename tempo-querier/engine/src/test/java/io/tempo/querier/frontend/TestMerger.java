@@ -13,12 +13,12 @@ record TestMerger(
         Predicate<PlannedJob> needed,
         BiConsumer<PlannedJob, JobResult> merged,
         boolean inOrder,
-        RampUp rampUp)
-        implements Merger {
+        JobRampUp rampUp)
+        implements ResultMerger {
 
     /** Needs all jobs, and lets them begin at once. */
     TestMerger(BiConsumer<PlannedJob, JobResult> merged, boolean inOrder) {
-        this(_ -> true, merged, inOrder, RampUp.none());
+        this(_ -> true, merged, inOrder, JobRampUp.none());
     }
 
     QueryRun.Plan plan(List<PlannedJob> jobs, int concurrency, int attempts) {
@@ -37,7 +37,7 @@ record TestMerger(
     }
 
     @Override
-    public RampUp rampUp(List<PlannedJob> jobs) {
+    public JobRampUp rampUp(List<PlannedJob> jobs) {
         return rampUp;
     }
 }

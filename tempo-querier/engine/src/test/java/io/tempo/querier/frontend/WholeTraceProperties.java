@@ -4,7 +4,7 @@ import static io.tempo.querier.frontend.CutTraces.MINUTE;
 import static io.tempo.querier.frontend.CutTraces.MINUTES;
 import static io.tempo.querier.frontend.CutTraces.START;
 import static io.tempo.querier.frontend.IndexKit.TENANT;
-import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,14 +27,14 @@ import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
@@ -148,7 +148,7 @@ final class WholeTraceProperties {
                 querier ->
                         (job, control) -> {
                             if (job.task() instanceof SearchTask
-                                    && job.scope() instanceof Scope.Shares all) {
+                                    && job.scope() instanceof JobScope.Shares all) {
                                 joined.add(all.shares().getFirst().traces().size());
                             }
                             return Wire.to(querier).run(job, control);
@@ -177,7 +177,7 @@ final class WholeTraceProperties {
             kit.write(spans.columns());
         }
         kit.indexAll();
-        List<Scope> scanned = new CopyOnWriteArrayList<>();
+        List<JobScope> scanned = new CopyOnWriteArrayList<>();
         kit.onJob(job -> {
             if (job instanceof Job.Scan && job.task() instanceof SeriesTask) {
                 scanned.add(job.scope());
@@ -246,7 +246,7 @@ final class WholeTraceProperties {
                                                         Job.FindSplit(
                                                                 _,
                                                                 Task.FindSplit find,
-                                                                Scope.Shares sources)
+                                                                JobScope.Shares sources)
                                                 ? new Job.FindSplit(
                                                         TENANT,
                                                         new Task.FindSplit(
@@ -324,7 +324,7 @@ final class WholeTraceProperties {
         @Override
         public JobResult run(Job job, JobControl control) {
             try {
-                return new PartitionReader(
+                return new PartitionJobRunner(
                                 this, 1, false, FrontendKit.CLOCK, scans, new SimpleMeterRegistry())
                         .run(job, control)
                         .result();
@@ -358,7 +358,7 @@ final class WholeTraceProperties {
             throws InterruptedException {
         return server
                 .frontend
-                .search(FrontendKit.query(), task, PartialAnswers.unwanted())
+                .search(FrontendKit.query(), task, PartialResultListener.unwanted())
                 .traces()
                 .stream()
                 .map(WholeTraceProperties::shown)

@@ -19,17 +19,17 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.ExcludedStoredBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PatientControl;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
 
@@ -48,7 +48,7 @@ final class JobExecutionTest {
                     new Job.Lookup(
                             new TenantId("t"),
                             new Task.FindTraces(List.of()),
-                            new Scope.Places(List.of(), List.of())));
+                            new JobScope.Places(List.of(), List.of())));
 
     private static final JobControl CONTROL = new PatientControl();
 
@@ -97,20 +97,24 @@ final class JobExecutionTest {
 
     @Test
     void aTaskThatDoesNotFitItsScopeIsRefused() {
-        Scope block = new Scope.StoredBlock(blockOf("t"), 0, 1);
-        JobMessage scan = JobCodec.encode(new Job.Scan(new TenantId("t"), FrontendKit.search("{ }", 1), block));
+        JobScope block = new JobScope.StoredBlock(blockOf("t"), 0, 1);
+        JobMessage scan =
+                JobCodec.encode(
+                        new Job.Scan(new TenantId("t"), FrontendKit.search("{ }", 1), block));
         JobMessage lookup = scan.toBuilder().setFind(JOB.getFind()).build();
 
-        RecentJobOutcome.Builder outcome = new JobExecution(1 << 20).run(lookup, CONTROL, (job, control) -> null);
+        RecentJobOutcome.Builder outcome =
+                new JobExecution(1 << 20).run(lookup, CONTROL, (job, control) -> null);
 
-        assertThat(outcome.getFailed().getMessage()).contains("does not fit its scope", "StoredBlock");
+        assertThat(outcome.getFailed().getMessage())
+                .contains("does not fit its scope", "StoredBlock");
     }
 
     @Test
     void aJobKeepsItsStripes() {
         BlockMeta meta = blockOf("t");
         for (Stripes stripes : List.of(new Stripes(0, 1), new Stripes(4, 6), Stripes.ALL)) {
-            Scope scope = new Scope.StoredBlock(meta, 1, 2, stripes);
+            JobScope scope = new JobScope.StoredBlock(meta, 1, 2, stripes);
             Job job = new Job.Scan(new TenantId("t"), FrontendKit.search("{ }", 1), scope);
             assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
         }
@@ -126,7 +130,7 @@ final class JobExecutionTest {
                 new Job.FindSplit(
                         new TenantId("a"),
                         new Task.FindSplit(2, 100, HashRange.ALL),
-                        new Scope.Shares(shares));
+                        new JobScope.Shares(shares));
 
         assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(job.scope());
     }
@@ -137,7 +141,7 @@ final class JobExecutionTest {
                 new SearchTask(
                         new SearchTask.Question.TraceQlQuery("{ }"),
                         new SearchTask.Limits(1, 10, 1, 1, 1 << 20));
-        Job job = new Job.Scan(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
+        Job job = new Job.Scan(new TenantId("t"), all, new JobScope.Places(List.of(), List.of()));
         JobMessage.Builder oldFacts =
                 JobCodec.encode(job).toBuilder().clearSearch().setUnknownFields(bytesInField(41));
 
@@ -148,14 +152,18 @@ final class JobExecutionTest {
     private static UnknownFieldSet bytesInField(int number) {
         ByteString bytes = ByteString.copyFrom(new byte[16]);
         return UnknownFieldSet.newBuilder()
-                .addField(number, UnknownFieldSet.Field.newBuilder().addLengthDelimited(bytes).build())
+                .addField(
+                        number,
+                        UnknownFieldSet.Field.newBuilder().addLengthDelimited(bytes).build())
                 .build();
     }
 
     @Test
     void aResultWithoutAllBitsOfTheProtocolIsRefused() {
         RecentJobOutcome.Builder outcome =
-                RecentJobOutcome.newBuilder().setDone(JobDone.getDefaultInstance()).setProtocol(0x103);
+                RecentJobOutcome.newBuilder()
+                        .setDone(JobDone.getDefaultInstance())
+                        .setProtocol(0x103);
 
         assertThat(JobExecution.checkProtocol(outcome.build()).getFailed().getMessage())
                 .isEqualTo("it runs a release that is too old; upgrade one release at a time");
@@ -169,7 +177,9 @@ final class JobExecutionTest {
         Job job = seriesJob();
         JobMessage message = JobCodec.encode(job);
         JobResult result =
-                new JobResult(new Answer.Series(((SeriesTask) job.task()).plan().empty()), JobWork.NONE);
+                new JobResult(
+                        new Answer.Series(((SeriesTask) job.task()).plan().empty()),
+                        JobWorkStats.NONE);
 
         JobDone done = new JobExecution(1 << 20).run(message, CONTROL, (_, _) -> result).getDone();
 
@@ -181,8 +191,10 @@ final class JobExecutionTest {
     private static Job seriesJob() {
         return new Job.Scan(
                 new TenantId("t"),
-                new SeriesTask("{ } | rate()", new MetricsRequest(TimeAxis.instant(1, 10), true, 0, 1 << 20)),
-                new Scope.Partitions(List.of(3, 4), StoredBlocks.NONE));
+                new SeriesTask(
+                        "{ } | rate()",
+                        new MetricsRequest(TimeAxis.instant(1, 10), true, 0, 1 << 20)),
+                new JobScope.Partitions(List.of(3, 4), ExcludedStoredBlocks.NONE));
     }
 
     @Test
@@ -191,7 +203,9 @@ final class JobExecutionTest {
             TagNamesTask task =
                     new TagNamesTask(
                             Set.of(AttributeScope.SPAN), SpanFilter.ALL, 0, 0, 1, 2, usesIndex);
-            Job job = new Job.Scan(new TenantId("t"), task, new Scope.Places(List.of(), List.of()));
+            Job job =
+                    new Job.Scan(
+                            new TenantId("t"), task, new JobScope.Places(List.of(), List.of()));
             TagNamesTask decoded = (TagNamesTask) JobCodec.decode(JobCodec.encode(job)).task();
             assertThat(decoded.usesIndex()).isEqualTo(usesIndex);
         }

@@ -23,9 +23,9 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobScope;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PatientControl;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.AfterEach;
@@ -65,7 +65,7 @@ final class JobServerTest {
                                 0,
                                 config.backoffConfig()),
                         channels,
-                        (job, control) -> new JobResult(new Answer.Places(List.of()), JobWork.NONE),
+                        (job, control) -> new JobResult(new Answer.Places(List.of()), JobWorkStats.NONE),
                         Runnable::run);
         awaitSlots(1);
     }
@@ -91,7 +91,7 @@ final class JobServerTest {
             return new Job.Lookup(
                     new TenantId("t"),
                     new Task.FindTraces(List.of()),
-                    new Scope.Places(List.of(), List.of()));
+                    new JobScope.Places(List.of(), List.of()));
         }
 
         @Override

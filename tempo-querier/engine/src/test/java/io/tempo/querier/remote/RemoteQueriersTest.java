@@ -20,7 +20,7 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.Querier;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.SearchPage;
 import io.tempo.querier.frontend.queue.LocalWorkers;
@@ -213,7 +213,7 @@ final class RemoteQueriersTest {
     }
 
     private SearchAnswer search(SearchTask task, SearchPage page) throws InterruptedException {
-        return kit.frontend.search(FrontendKit.query(), task, page, PartialAnswers.unwanted());
+        return kit.frontend.search(FrontendKit.query(), task, page, PartialResultListener.unwanted());
     }
 
     @Test

@@ -13,7 +13,7 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.TestServers;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 
@@ -59,7 +59,7 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
     TestLiveStore(String instance, String zone, LiveStoreServer.Settings settings, int processors) {
         service =
                 new LiveStoreServer(
-                        new PartitionReader(
+                        new PartitionJobRunner(
                                 this,
                                 processors,
                                 true,

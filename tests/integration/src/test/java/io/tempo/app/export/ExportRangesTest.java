@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Range;
 
 import io.tempo.app.Outcome;
-import io.tempo.app.client.TempoApi;
-import io.tempo.app.terminal.Notices;
+import io.tempo.app.client.TempoApiClient;
+import io.tempo.app.terminal.CommandWarnings;
 import io.tempo.core.json.Json;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
@@ -156,9 +156,9 @@ class ExportRangesTest {
     private String inSmallPages(String query, Range<Instant> range, String url) throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StringWriter err = new StringWriter();
-        try (TempoApi api = new TempoApi(url, Duration.ofMinutes(5))) {
-            Notices notices = new Notices(new PrintWriter(err));
-            new ServerTraces(api, TraceQl.parse(query), range, 3 + random.nextInt(10), notices)
+        try (TempoApiClient api = new TempoApiClient(url, Duration.ofMinutes(5))) {
+            CommandWarnings notices = new CommandWarnings(new PrintWriter(err));
+            new ServerTraceSource(api, TraceQl.parse(query), range, 3 + random.nextInt(10), notices)
                     .read(new OtlpJsonLines(out));
         }
         assertThat(err.toString()).isEmpty();

@@ -16,13 +16,13 @@ import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.livestore.SteppedLiveStore;
-import io.tempo.querier.PartitionReader;
+import io.tempo.querier.PartitionJobRunner;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.plan.ReadBudget;
@@ -93,10 +93,10 @@ class RecentFactsTest implements RecentPartitions, JobRunner {
                                     DiagnosisSession session =
                                             new DiagnosisSession(
                                                     queries, NOW, ReadBudget.DEFAULT, false);
-                                    ErrorGroups.report(session, RANGE, 10);
-                                    ErrorGroups.report(
+                                    ErrorReportBuilder.report(session, RANGE, 10);
+                                    ErrorReportBuilder.report(
                                             session, RANGE.withQuery("{ name = `GET /` }"), 10);
-                                    return Requests.count(session, RANGE, 10);
+                                    return RequestCounter.count(session, RANGE, 10);
                                 });
 
                 assertThat(jobs).isGreaterThanOrEqualTo(6 * count);
@@ -149,7 +149,7 @@ class RecentFactsTest implements RecentPartitions, JobRunner {
             Job received = JobCodec.decode(JobCodec.encode(job));
             push(1);
             JobResult result =
-                    new PartitionReader(
+                    new PartitionJobRunner(
                                     this,
                                     1,
                                     false,

@@ -27,8 +27,8 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketException;
-import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.ReadProgress;
+import io.tempo.core.storage.bucket.ReadProgressListener;
+import io.tempo.core.storage.bucket.RequestPayload;
 
 import java.net.URI;
 import java.util.ArrayList;
@@ -48,10 +48,11 @@ final class AzureBucket implements Bucket {
             new DownloadRetryOptions().setMaxRetryRequests(0);
 
     private final BlobContainerClient container;
-    private final ReplaceablePool pool;
+    private final ResettableAzureHttpClient pool;
     private final String endpoint;
 
-    AzureBucket(BlobContainerClient container, ReplaceablePool pool, HttpProxies proxies) {
+    AzureBucket(
+            BlobContainerClient container, ResettableAzureHttpClient pool, HttpProxies proxies) {
         String account = container.getAccountUrl();
         this.endpoint = account + proxies.route(URI.create(account));
         this.container = container;
@@ -62,7 +63,7 @@ final class AzureBucket implements Bucket {
         return container.getBlobClient(name).getBlockBlobClient();
     }
 
-    private static BinaryData body(Payload content) throws BucketException {
+    private static BinaryData body(RequestPayload content) throws BucketException {
         return BinaryData.fromBytes(content.bytes());
     }
 
@@ -88,7 +89,7 @@ final class AzureBucket implements Bucket {
 
     private VersionedObject download(String name, BlobRange range) {
         Context context =
-                ReadProgress.current()
+                ReadProgressListener.current()
                         .map(progress -> new Context(AzureConnection.PROGRESS, progress))
                         .orElse(Context.NONE);
         BlobDownloadContentResponse response =
@@ -149,12 +150,12 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public void put(String name, Payload content) throws BucketException {
+    public void put(String name, RequestPayload content) throws BucketException {
         put(name, new BlockBlobSimpleUploadOptions(body(content)));
     }
 
     @Override
-    public String putIf(String name, Payload content, String version, String mark)
+    public String putIf(String name, RequestPayload content, String version, String mark)
             throws BucketException {
         BlobRequestConditions condition =
                 version == null
@@ -215,7 +216,7 @@ final class AzureBucket implements Bucket {
         }
 
         @Override
-        public void part(int number, Payload content, boolean last) throws BucketException {
+        public void part(int number, RequestPayload content, boolean last) throws BucketException {
             // The ids of a blob must have one length. The mark keeps concurrent uploads apart.
             String name = String.format(Locale.ROOT, "%s-%05d", mark, number);
             String id = Base64.getEncoder().encodeToString(name.getBytes(US_ASCII));

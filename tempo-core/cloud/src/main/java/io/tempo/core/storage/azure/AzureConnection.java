@@ -17,10 +17,10 @@ import com.azure.storage.blob.BlobServiceVersion;
 import com.azure.storage.common.StorageSharedKeyCredential;
 import com.azure.storage.common.policy.RequestRetryOptions;
 
-import io.tempo.core.client.HostUnderscore;
+import io.tempo.core.client.UnderscoreHostNames;
 import io.tempo.core.config.AzureConfig;
 import io.tempo.core.proxy.HttpProxies;
-import io.tempo.core.storage.bucket.ReadProgress;
+import io.tempo.core.storage.bucket.ReadProgressListener;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
 import reactor.core.publisher.Mono;
@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
 /** Makes a client of a container. It does not retry: {@link AzureObjectStore} does. */
 final class AzureConnection {
 
-    /** The key of a download's {@link ReadProgress} in its context. */
+    /** The key of a download's {@link ReadProgressListener} in its context. */
     static final String PROGRESS = "io.tempo.progress";
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -61,8 +61,8 @@ final class AzureConnection {
     /**
      * @param silence how long the server may send nothing
      */
-    static ReplaceablePool http(HttpProxies proxies, Duration silence) {
-        return new ReplaceablePool(() -> newClient(proxies, silence));
+    static ResettableAzureHttpClient http(HttpProxies proxies, Duration silence) {
+        return new ResettableAzureHttpClient(() -> newClient(proxies, silence));
     }
 
     private static HttpClient newClient(HttpProxies proxies, Duration silence) {
@@ -132,7 +132,7 @@ final class AzureConnection {
 
     /** The clouds have the account in the host name; Azurite has it in the path. */
     static String accountUrl(String block, String account, String suffix) throws IOException {
-        Optional<String> underscore = HostUnderscore.problem(suffix);
+        Optional<String> underscore = UnderscoreHostNames.problem(suffix);
         if (underscore.isPresent()) {
             throw new IOException(block + ".endpoint_suffix: " + underscore.get());
         }
@@ -234,7 +234,7 @@ final class AzureConnection {
             String method = context.getHttpRequest().getHttpMethod().name();
             metrics.answered(method, response.getStatusCode(), began);
             context.getData(PROGRESS)
-                    .ifPresent(read -> ((ReadProgress) read).continuesUnobserved());
+                    .ifPresent(read -> ((ReadProgressListener) read).continuesUnobserved());
         }
     }
 }

@@ -44,7 +44,7 @@ public final class AzureObjectStore extends BucketStore {
     public static AzureObjectStore open(String key, AzureConfig config, MeterRegistry metrics)
             throws IOException {
         HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
-        ReplaceablePool http = AzureConnection.http(proxies, Bucket.SILENCE);
+        ResettableAzureHttpClient http = AzureConnection.http(proxies, Bucket.SILENCE);
         return open(key, config, metrics, System.getenv(), http, proxies, BACKOFF);
     }
 
@@ -56,7 +56,7 @@ public final class AzureObjectStore extends BucketStore {
             AzureConfig config,
             MeterRegistry registry,
             Map<String, String> environment,
-            ReplaceablePool http,
+            ResettableAzureHttpClient http,
             HttpProxies proxies,
             BackoffConfig backoff)
             throws IOException {

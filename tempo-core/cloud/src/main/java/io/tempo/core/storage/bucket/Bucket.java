@@ -74,7 +74,7 @@ public interface Bucket extends AutoCloseable {
          *
          * @param number from 1
          */
-        void part(int number, Payload content, boolean last) throws BucketException;
+        void part(int number, RequestPayload content, boolean last) throws BucketException;
 
         /** Makes the object visible, after all parts were sent. */
         void complete() throws BucketException;
@@ -99,7 +99,7 @@ public interface Bucket extends AutoCloseable {
 
     Page list(Listing listing) throws BucketException;
 
-    void put(String name, Payload content) throws BucketException;
+    void put(String name, RequestPayload content) throws BucketException;
 
     /**
      * Writes an object if its current version is the expected one.
@@ -108,7 +108,8 @@ public interface Bucket extends AutoCloseable {
      * @param mark stored with the object for {@link Head#mark}
      * @return the new version
      */
-    String putIf(String name, Payload content, String version, String mark) throws BucketException;
+    String putIf(String name, RequestPayload content, String version, String mark)
+            throws BucketException;
 
     /**
      * Begins an upload in parts.

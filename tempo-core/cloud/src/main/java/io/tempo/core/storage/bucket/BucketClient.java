@@ -54,9 +54,9 @@ final class BucketClient implements AutoCloseable {
 
     private final Bucket bucket;
     private final BucketSettings settings;
-    private final OutageWatch outage;
+    private final BucketOutageDetector outage;
     private final BucketProbe probe;
-    private final WatchedReads reads;
+    private final ReadWatchdog reads;
     private final Counter failures;
 
     /**
@@ -69,10 +69,10 @@ final class BucketClient implements AutoCloseable {
         this.bucket = bucket;
         this.settings = settings;
         this.outage =
-                new OutageWatch(
+                new BucketOutageDetector(
                         bucket.url() + " at " + bucket.endpoint(), stall, System.nanoTime());
         this.probe = new BucketProbe(bucket, settings.prefix(), outage, stall);
-        this.reads = new WatchedReads(outage, probe, stall, settings, metrics.hedged());
+        this.reads = new ReadWatchdog(outage, probe, stall, settings, metrics.hedged());
         this.failures = metrics.failures();
     }
 
@@ -126,12 +126,12 @@ final class BucketClient implements AutoCloseable {
                 });
     }
 
-    void put(String key, Payload content) throws IOException {
+    void put(String key, RequestPayload content) throws IOException {
         write("write", key, (to, name) -> to.put(name, content));
     }
 
     /** As {@link #put}, and {@linkplain #checkSize checks the size} if the write was retried. */
-    void putChecked(String key, Payload content) throws IOException {
+    void putChecked(String key, RequestPayload content) throws IOException {
         AtomicInteger attempts = new AtomicInteger();
         write(
                 "write",

@@ -76,7 +76,7 @@ final class BucketOutput extends ObjectOutput {
         sending =
                 new FutureTask<>(
                         () -> {
-                            upload.part(number, Payload.of(part, partLength), last);
+                            upload.part(number, RequestPayload.of(part, partLength), last);
                             return part;
                         });
         sender = Thread.ofVirtual().name("part-upload").start(sending);
@@ -110,7 +110,7 @@ final class BucketOutput extends ObjectOutput {
         checkOpen();
         if (nextPart == 1) {
             over = true;
-            client.putChecked(key, Payload.of(buffer, length));
+            client.putChecked(key, RequestPayload.of(buffer, length));
         } else {
             sendPart(true);
             awaitSent();

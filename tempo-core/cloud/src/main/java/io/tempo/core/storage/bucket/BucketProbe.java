@@ -5,19 +5,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Tells a silent bucket from a dead connection or a slow object, by listing one name on a new
- * connection. A response goes to the {@link OutageWatch}; nobody waits for it. Thread-safe.
+ * connection. A response goes to the {@link BucketOutageDetector}; nobody waits for it.
+ * Thread-safe.
  */
 final class BucketProbe implements AutoCloseable {
 
     private final Bucket bucket;
     private final Bucket.Listing listing;
-    private final OutageWatch outage;
+    private final BucketOutageDetector outage;
     private final Duration interval;
     private final AtomicBoolean isRepeating = new AtomicBoolean();
     private long sentAt;
     private volatile boolean isClosed;
 
-    BucketProbe(Bucket bucket, String prefix, OutageWatch outage, Duration interval) {
+    BucketProbe(Bucket bucket, String prefix, BucketOutageDetector outage, Duration interval) {
         this.bucket = bucket;
         this.listing = new Bucket.Listing(prefix, false, null, null, 1);
         this.outage = outage;

@@ -91,7 +91,7 @@ public abstract class BucketStore implements ObjectStore {
 
     @Override
     public final void put(String key, byte[] content) throws IOException {
-        client.put(ObjectKeys.check(key), Payload.of(content));
+        client.put(ObjectKeys.check(key), RequestPayload.of(content));
     }
 
     @Override
@@ -101,7 +101,7 @@ public abstract class BucketStore implements ObjectStore {
             long size = channel.size();
             long partSize = settings.parts().forObject(size);
             if (size <= partSize) {
-                client.putChecked(key, FilePart.payload(channel, 0, size));
+                client.putChecked(key, FileRangeStream.payload(channel, 0, size));
                 return;
             }
             int parts = (int) Math.ceilDiv(size, partSize);
@@ -112,7 +112,7 @@ public abstract class BucketStore implements ObjectStore {
                         number -> {
                             long offset = (number - 1) * partSize;
                             long length = Math.min(partSize, size - offset);
-                            Payload part = FilePart.payload(channel, offset, length);
+                            RequestPayload part = FileRangeStream.payload(channel, offset, length);
                             upload.part(number, part, number == parts);
                         });
                 upload.complete();
@@ -192,7 +192,7 @@ public abstract class BucketStore implements ObjectStore {
                     "conditionally write",
                     key,
                     Bucket.CONDITIONAL_WRITE_LIMIT,
-                    (to, name) -> to.putIf(name, Payload.of(content), version, mark));
+                    (to, name) -> to.putIf(name, RequestPayload.of(content), version, mark));
         } catch (PreconditionFailedException | NoSuchObjectException refused) {
             // Some servers answer 404 instead of 412 if the object to replace is gone.
             String written = client.versionIfMarked(key, mark);

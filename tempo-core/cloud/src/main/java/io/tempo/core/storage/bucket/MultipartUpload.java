@@ -40,7 +40,7 @@ final class MultipartUpload implements AutoCloseable {
      *
      * @param number from 1
      */
-    void part(int number, Payload content, boolean last) throws IOException {
+    void part(int number, RequestPayload content, boolean last) throws IOException {
         client.write("write", key, (_, _) -> upload.part(number, content, last));
         uploadedBytes.addAndGet(content.length());
     }

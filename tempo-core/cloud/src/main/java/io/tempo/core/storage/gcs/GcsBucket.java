@@ -15,8 +15,8 @@ import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
-import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.ResponseBody;
+import io.tempo.core.storage.bucket.RequestPayload;
+import io.tempo.core.storage.bucket.ResponseBodyReader;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,7 +86,7 @@ final class GcsBucket implements Bucket {
         try {
             InputStream in = response.getContent();
             byte[] content =
-                    ResponseBody.read(
+                    ResponseBodyReader.read(
                             in == null ? InputStream.nullInputStream() : in,
                             response.getHeaders().getContentLength());
             response.ignore(); // returns the connection to the pool
@@ -142,12 +142,12 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public void put(String name, Payload content) throws BucketException {
+    public void put(String name, RequestPayload content) throws BucketException {
         pacer.write(name, () -> insert(properties(name, null), content, null));
     }
 
     @Override
-    public String putIf(String name, Payload content, String version, String mark)
+    public String putIf(String name, RequestPayload content, String version, String mark)
             throws BucketException {
         long expected;
         try {
@@ -167,7 +167,7 @@ final class GcsBucket implements Bucket {
      *
      * @param generation that is replaced; null for any
      */
-    private StorageObject insert(StorageObject properties, Payload content, Long generation)
+    private StorageObject insert(StorageObject properties, RequestPayload content, Long generation)
             throws IOException {
         Storage.Objects.Insert request =
                 client.objects()
@@ -188,7 +188,7 @@ final class GcsBucket implements Bucket {
         String cacheControl = config.objectCacheControl();
         return new StorageObject()
                 .setName(name)
-                .setContentType(Payload.CONTENT_TYPE)
+                .setContentType(RequestPayload.CONTENT_TYPE)
                 .setCacheControl(cacheControl.isEmpty() ? null : cacheControl)
                 .setMetadata(metadata.isEmpty() ? null : metadata);
     }

@@ -13,7 +13,7 @@ import com.google.auth.oauth2.GoogleCredentials;
 import io.tempo.core.config.GcsConfig;
 import io.tempo.core.proxy.ForwardProxy;
 import io.tempo.core.proxy.HttpProxies;
-import io.tempo.core.storage.bucket.BucketAddresses;
+import io.tempo.core.storage.bucket.BucketHostResolver;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
 import org.apache.http.HttpRequestInterceptor;
@@ -135,7 +135,7 @@ final class GcsConnection {
                 client(proxies)
                         .setMaxConnTotal(MAX_CONNECTIONS)
                         .setMaxConnPerRoute(MAX_CONNECTIONS)
-                        .setDnsResolver(new BucketAddresses()::resolve)
+                        .setDnsResolver(new BucketHostResolver()::resolve)
                         .disableContentCompression()
                         .addInterceptorLast(sent)
                         .addInterceptorLast(answered);

@@ -2,17 +2,17 @@ package io.tempo.core.storage.gcs;
 
 import com.google.api.client.http.AbstractInputStreamContent;
 
-import io.tempo.core.storage.bucket.Payload;
+import io.tempo.core.storage.bucket.RequestPayload;
 
 import java.io.InputStream;
 
-/** A {@link Payload} as the body of a request of Google's client. */
+/** A {@link RequestPayload} as the body of a request of Google's client. */
 final class PayloadContent extends AbstractInputStreamContent {
 
-    private final Payload payload;
+    private final RequestPayload payload;
 
-    PayloadContent(Payload payload) {
-        super(Payload.CONTENT_TYPE);
+    PayloadContent(RequestPayload payload) {
+        super(RequestPayload.CONTENT_TYPE);
         this.payload = payload;
     }
 

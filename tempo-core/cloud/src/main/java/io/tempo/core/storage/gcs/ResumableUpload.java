@@ -13,7 +13,7 @@ import com.google.api.services.storage.model.StorageObject;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
-import io.tempo.core.storage.bucket.Payload;
+import io.tempo.core.storage.bucket.RequestPayload;
 
 import java.io.IOException;
 import java.util.Set;
@@ -62,7 +62,7 @@ final class ResumableUpload implements Bucket.Upload {
     }
 
     @Override
-    public void part(int number, Payload content, boolean last) throws BucketException {
+    public void part(int number, RequestPayload content, boolean last) throws BucketException {
         long end = offset + content.length();
         String range = "bytes " + offset + '-' + (end - 1) + '/' + (last ? end : "*");
         HttpResponse response =

@@ -3,10 +3,10 @@ package io.tempo.core.storage.s3;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
-import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
-import io.tempo.core.storage.bucket.ResponseBody;
+import io.tempo.core.storage.bucket.RequestPayload;
+import io.tempo.core.storage.bucket.ResponseBodyReader;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +62,7 @@ final class S3Bucket implements Bucket {
     }
 
     private final S3Client client;
-    private final ReplaceablePool pool;
+    private final ResettableS3HttpClient pool;
     private final String bucket;
     private final String endpoint;
     private final RequestHeaders headers;
@@ -74,7 +74,7 @@ final class S3Bucket implements Bucket {
     private final AwsRequestOverrideConfiguration writingPart;
     private final AwsRequestOverrideConfiguration completing;
     private final AwsRequestOverrideConfiguration copying;
-    private final SupersededVersions superseded = new SupersededVersions(this::delete);
+    private final LeaseVersionCleaner superseded = new LeaseVersionCleaner(this::delete);
     private volatile Tags tags = Tags.UNKNOWN;
 
     /**
@@ -83,7 +83,7 @@ final class S3Bucket implements Bucket {
      */
     S3Bucket(
             S3Client client,
-            ReplaceablePool pool,
+            ResettableS3HttpClient pool,
             String bucket,
             String endpoint,
             RequestHeaders headers) {
@@ -122,9 +122,9 @@ final class S3Bucket implements Bucket {
         return send(() -> checksums.send(body, write));
     }
 
-    private static RequestBody body(Payload content) {
+    private static RequestBody body(RequestPayload content) {
         return RequestBody.fromContentProvider(
-                content::open, content.length(), Payload.CONTENT_TYPE);
+                content::open, content.length(), RequestPayload.CONTENT_TYPE);
     }
 
     @Override
@@ -163,7 +163,7 @@ final class S3Bucket implements Bucket {
     private static VersionedObject object(GetObjectResponse response, AbortableInputStream in)
             throws BucketException {
         try {
-            byte[] content = ResponseBody.read(in, response.contentLength());
+            byte[] content = ResponseBodyReader.read(in, response.contentLength());
             return new VersionedObject(content, response.eTag());
         } catch (BucketException e) {
             in.abort();
@@ -191,13 +191,18 @@ final class S3Bucket implements Bucket {
         try {
             return send(() -> client.headObject(request));
         } catch (BucketException e) {
-            if (!(e.getCause() instanceof AwsServiceException refused) || refused.statusCode() != 400) {
+            if (!(e.getCause() instanceof AwsServiceException refused)
+                    || refused.statusCode() != 400) {
                 throw e;
             }
             // A response to HEAD has no error code. That of a listing shows expired credentials,
             // which the SDK then renews.
-            send(() -> client.listObjectsV2(
-                    r -> r.bucket(bucket).prefix(name).maxKeys(1).overrideConfiguration(asking)));
+            send(() ->
+                    client.listObjectsV2(r ->
+                            r.bucket(bucket)
+                                    .prefix(name)
+                                    .maxKeys(1)
+                                    .overrideConfiguration(asking)));
             return send(() -> client.headObject(request));
         }
     }
@@ -243,11 +248,12 @@ final class S3Bucket implements Bucket {
     // ---- writing ----
 
     @Override
-    public void put(String name, Payload content) throws BucketException {
+    public void put(String name, RequestPayload content) throws BucketException {
         put(name, content, PutObjectRequest.builder().overrideConfiguration(writing));
     }
 
-    private PutObjectResponse put(String name, Payload content, PutObjectRequest.Builder request)
+    private PutObjectResponse put(
+            String name, RequestPayload content, PutObjectRequest.Builder request)
             throws BucketException {
         RequestBody body = body(content);
         request.bucket(bucket).key(name).storageClass(headers.storageClass(name));
@@ -255,7 +261,7 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public String putIf(String name, Payload content, String version, String mark)
+    public String putIf(String name, RequestPayload content, String version, String mark)
             throws BucketException {
         if (version == null) {
             return putIfMatch(name, content, null, mark);
@@ -284,7 +290,7 @@ final class S3Bucket implements Bucket {
     /**
      * @param tag null if the object must not exist
      */
-    private String putIfMatch(String name, Payload content, String tag, String mark)
+    private String putIfMatch(String name, RequestPayload content, String tag, String mark)
             throws BucketException {
         PutObjectRequest.Builder request =
                 PutObjectRequest.builder()
@@ -394,7 +400,7 @@ final class S3Bucket implements Bucket {
         }
 
         @Override
-        public void part(int number, Payload content, boolean last) throws BucketException {
+        public void part(int number, RequestPayload content, boolean last) throws BucketException {
             RequestBody body = body(content);
             UploadPartRequest.Builder request =
                     UploadPartRequest.builder()
@@ -424,14 +430,9 @@ final class S3Bucket implements Bucket {
 
         @Override
         public void abort() throws BucketException {
-            send(
-                    () ->
-                            client.abortMultipartUpload(
-                                    r ->
-                                            r.bucket(bucket)
-                                                    .key(name)
-                                                    .uploadId(id)
-                                                    .overrideConfiguration(asking)));
+            send(() ->
+                    client.abortMultipartUpload(r ->
+                            r.bucket(bucket).key(name).uploadId(id).overrideConfiguration(asking)));
         }
     }
 }

@@ -3,7 +3,7 @@ package io.tempo.core.storage.s3;
 import io.tempo.core.config.S3Config;
 import io.tempo.core.proxy.ForwardProxy;
 import io.tempo.core.proxy.HttpProxies;
-import io.tempo.core.storage.bucket.BucketAddresses;
+import io.tempo.core.storage.bucket.BucketHostResolver;
 import io.tempo.core.storage.bucket.RequestMetrics;
 import io.tempo.core.tls.ClientTls;
 
@@ -86,7 +86,7 @@ final class S3Connection {
             S3Config config,
             S3Endpoint endpoint,
             RequestMetrics metrics,
-            S3Regions regions,
+            S3RegionDiscovery regions,
             SdkHttpClient http)
             throws IOException {
         try {
@@ -124,7 +124,7 @@ final class S3Connection {
     }
 
     /** Sends no request. The caller closes the result; the SDK does not. */
-    static ReplaceablePool http(String key, S3Config config, S3ObjectStore.Tuning tuning)
+    static ResettableS3HttpClient http(String key, S3Config config, S3ObjectStore.Tuning tuning)
             throws IOException {
         Apache5HttpClient.Builder builder =
                 Apache5HttpClient.builder()
@@ -132,7 +132,7 @@ final class S3Connection {
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .connectionAcquisitionTimeout(ACQUIRE_TIMEOUT)
                         .socketTimeout(tuning.silence())
-                        .dnsResolver(resolver(new BucketAddresses()))
+                        .dnsResolver(resolver(new BucketHostResolver()))
                         .tcpKeepAlive(true);
         HttpProxies proxies = tuning.proxies();
         if (proxies.hasProxy(!config.insecure())) {
@@ -144,10 +144,10 @@ final class S3Connection {
                 builder.tlsSocketStrategy(strategy(tls));
             }
         }
-        return new ReplaceablePool(() -> new ProxyHeaders(builder.build(), proxies));
+        return new ResettableS3HttpClient(() -> new ProxyHeaders(builder.build(), proxies));
     }
 
-    private static DnsResolver resolver(BucketAddresses addresses) {
+    private static DnsResolver resolver(BucketHostResolver addresses) {
         return new SystemDefaultDnsResolver() {
             @Override
             public InetAddress[] resolve(String host) throws UnknownHostException {

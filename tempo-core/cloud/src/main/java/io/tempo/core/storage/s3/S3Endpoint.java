@@ -1,6 +1,6 @@
 package io.tempo.core.storage.s3;
 
-import io.tempo.core.client.HostUnderscore;
+import io.tempo.core.client.UnderscoreHostNames;
 import io.tempo.core.config.S3Config;
 
 import java.io.IOException;
@@ -71,7 +71,7 @@ record S3Endpoint(
     }
 
     private static URI uri(String key, String endpoint, boolean insecure) throws IOException {
-        Optional<String> underscore = HostUnderscore.problem(endpoint);
+        Optional<String> underscore = UnderscoreHostNames.problem(endpoint);
         if (underscore.isPresent()) {
             throw new IOException(key + ".endpoint: " + underscore.get());
         }

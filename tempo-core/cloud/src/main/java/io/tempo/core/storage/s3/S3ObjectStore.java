@@ -83,8 +83,9 @@ public final class S3ObjectStore extends BucketStore {
         Tuning tuning = Tuning.of(config);
         settings(key, config, tuning);
         RequestMetrics metrics = new RequestMetrics(new SimpleMeterRegistry());
-        try (ReplaceablePool http = S3Connection.http(key, config, tuning)) {
-            S3Connection.open(key, config, endpoint, metrics, new S3Regions(), http).close();
+        try (ResettableS3HttpClient http = S3Connection.http(key, config, tuning)) {
+            S3Connection.open(key, config, endpoint, metrics, new S3RegionDiscovery(), http)
+                    .close();
         }
     }
 
@@ -103,8 +104,8 @@ public final class S3ObjectStore extends BucketStore {
             throws IOException {
         RequestHeaders headers = new RequestHeaders(key, config);
         BucketSettings settings = settings(key, config, tuning);
-        S3Regions regions = new S3Regions();
-        ReplaceablePool http = S3Connection.http(key, config, tuning);
+        S3RegionDiscovery regions = new S3RegionDiscovery();
+        ResettableS3HttpClient http = S3Connection.http(key, config, tuning);
         S3Client client = S3Connection.open(key, config, endpoint, metrics, regions, http);
         URI server = endpoint.override().orElse(URI.create("https://s3.amazonaws.com"));
         String shown = endpoint.shown() + tuning.proxies().route(server);

@@ -54,7 +54,7 @@ class AzureConnectionTest {
                         ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().azure(),
                         new SimpleMeterRegistry(),
                         environment,
-                        new ReplaceablePool(() -> this::answer),
+                        new ResettableAzureHttpClient(() -> this::answer),
                         HttpProxies.ofEnvironment(Map.of()),
                         new BackoffConfig(Duration.ZERO, Duration.ZERO))
                 .close();

@@ -5,7 +5,7 @@ import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
-import io.tempo.core.config.schema.Spelling;
+import io.tempo.core.config.schema.SpellingSuggestions;
 import io.tempo.core.config.schema.ValueType;
 
 import java.io.IOException;
@@ -141,7 +141,7 @@ record CommandLine(
             List<String> known = new ArrayList<>(PATHS.keySet());
             known.addAll(OWN.keySet());
             String advice =
-                    Spelling.nearest(name, known)
+                    SpellingSuggestions.nearest(name, known)
                             .map(near -> "did you mean -" + near + "?")
                             .orElse("tempo help flags lists them");
             throw ConfigException.commandLine(flag, "unknown flag; " + advice);

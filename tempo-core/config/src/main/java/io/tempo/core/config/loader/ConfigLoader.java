@@ -103,9 +103,9 @@ public final class ConfigLoader {
                 throw invalid; // a flag is wrong
             }
             ConfigProblem sign = asSignOfTempoTwo(loader.problems.getFirst());
-            TempoTwoFile old;
+            TempoTwoConfigFile old;
             try {
-                old = TempoTwoFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
+                old = TempoTwoConfigFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
             } catch (ConfigException refused) {
                 // Tempo 3 still writes vParquet3, so that alone is no sign of Tempo 2.
                 boolean hasOtherSign =
@@ -140,7 +140,7 @@ public final class ConfigLoader {
     }
 
     private ConfigLoader withFlags(CommandLine line) {
-        Profile.fillReceivers(values);
+        ConditionalDefaults.fillReceivers(values);
         flags(line.settings());
         warnings.addAll(line.warnings());
         refuseLegacyLimits();
@@ -198,7 +198,7 @@ public final class ConfigLoader {
         } catch (CharacterCodingException e) {
             throw ConfigException.of(position, "", "the file is not UTF-8 text");
         } catch (InvalidPathException e) {
-            throw ConfigException.of(position, "", Checks.noPath(file));
+            throw ConfigException.of(position, "", ConfigChecks.noPath(file));
         } catch (IOException e) {
             throw ConfigException.of(position, "", "cannot be read: " + FileFailure.describe(e));
         }
@@ -217,7 +217,7 @@ public final class ConfigLoader {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        fileOpensReceiver = Profile.opensReceiver(values);
+        fileOpensReceiver = ConditionalDefaults.opensReceiver(values);
         return this;
     }
 
@@ -362,8 +362,8 @@ public final class ConfigLoader {
         if ((Boolean) values.at("auth_enabled")) {
             values.setAt("multitenancy_enabled", true);
         }
-        Profile.apply(values, defaults, file, inImage || (fileOpensReceiver && Profile.opensReceiver(values)));
-        Checks checks = new Checks(values, positions, isConverted);
+        ConditionalDefaults.apply(values, defaults, file, inImage || (fileOpensReceiver && ConditionalDefaults.opensReceiver(values)));
+        ConfigChecks checks = new ConfigChecks(values, positions, isConverted);
         checks.run();
         List<ConfigProblem> unsupported = new ArrayList<>();
         UnsupportedKeys.find(values, defaults, "", positions, unsupported);

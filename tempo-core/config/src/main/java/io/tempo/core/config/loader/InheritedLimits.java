@@ -1,6 +1,6 @@
 package io.tempo.core.config.loader;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
@@ -46,7 +46,7 @@ final class InheritedLimits {
 
     InheritedLimits(LoadedConfig main) {
         defaultLimits = main.effective().defaultLimits();
-        Limits.Compaction defaults = main.config().overrides().defaults().compaction();
+        OverrideLimits.Compaction defaults = main.config().overrides().defaults().compaction();
         Optional<Duration> compactorRetention = main.compactorRetention();
         Duration own = defaults.blockRetention();
         // The compactor's zero means forever.

@@ -55,7 +55,7 @@ public record LoadedConfig(
 
     /** One line for each default in force that would be another without a configuration file. */
     public List<String> defaultsChangedByFile() {
-        return zeroConfig ? List.of() : Profile.changedByFile(positions.keySet());
+        return zeroConfig ? List.of() : ConditionalDefaults.changedByFile(positions.keySet());
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.tempo.core.config.loader;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.RateStrategy;
 import io.tempo.core.config.schema.ConfigException;
@@ -37,7 +37,7 @@ import java.util.Set;
  * @param yaml the same as text, for the status page; "" if there are none
  */
 public record TenantLimits(
-        Map<String, Limits> byTenant,
+        Map<String, OverrideLimits> byTenant,
         Map<String, Section> sections,
         Set<String> withDefaultRetention,
         List<ConfigProblem> warnings,
@@ -122,10 +122,10 @@ public record TenantLimits(
                 .warnings()
                 .forEach(text -> warnings.add(new ConfigProblem(root.position(), "", text)));
         Set<String> withDefaultRetention = inheritFromWildcard(byTenant, main);
-        Map<String, Limits> limits = new HashMap<>();
+        Map<String, OverrideLimits> limits = new HashMap<>();
         StringBuilder yaml = new StringBuilder();
         byTenant.forEach((tenant, section) -> {
-            limits.put(tenant, Limits.of(section));
+            limits.put(tenant, OverrideLimits.of(section));
             Rendering.named(yaml, tenant, section);
         });
         return new TenantLimits(
@@ -216,7 +216,7 @@ public record TenantLimits(
             }
             warnings.addAll(decoder.warnings());
             inherited.note(entry.key(), key -> decoder.positions().containsKey(path + ".compaction." + key));
-            Profile.limitBurst(limits.section("ingestion"));
+            ConditionalDefaults.limitBurst(limits.section("ingestion"));
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(
                         new ConfigProblem(

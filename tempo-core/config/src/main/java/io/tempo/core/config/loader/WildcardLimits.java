@@ -1,6 +1,6 @@
 package io.tempo.core.config.loader;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
@@ -25,12 +25,12 @@ final class WildcardLimits {
     private static final Duration CENTURY = Duration.ofDays(100 * 365);
 
     private final Section wildcard;
-    private final Limits.Compaction ofWildcard;
+    private final OverrideLimits.Compaction ofWildcard;
     private final Duration workerRetention;
 
     WildcardLimits(Section wildcard, LoadedConfig main) {
         this.wildcard = wildcard;
-        this.ofWildcard = Limits.of(wildcard).compaction();
+        this.ofWildcard = OverrideLimits.of(wildcard).compaction();
         this.workerRetention = main.config().backendWorker().compaction().blockRetention();
     }
 
@@ -48,7 +48,7 @@ final class WildcardLimits {
         for (String key : costs.schema().children().keySet()) {
             inherit(costs, key, wildcard.section("cost_attribution").get(key));
         }
-        Limits.Compaction own = Limits.of(entry).compaction();
+        OverrideLimits.Compaction own = OverrideLimits.of(entry).compaction();
         Section compaction = entry.section("compaction");
         if (ofWildcard.compactionDisabled()) {
             inherit(compaction, DISABLED, true);

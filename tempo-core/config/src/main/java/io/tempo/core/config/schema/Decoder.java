@@ -196,7 +196,7 @@ public final class Decoder {
         if (advice != null) {
             message.append("; ").append(advice);
         } else {
-            String near = Spelling.nearest(key, schema.children().keySet()).orElse(null);
+            String near = SpellingSuggestions.nearest(key, schema.children().keySet()).orElse(null);
             String below = near == null ? below(key, schema) : null;
             if (below != null) {
                 message.append("; it belongs below ").append(below);

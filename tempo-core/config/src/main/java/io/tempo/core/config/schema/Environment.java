@@ -19,14 +19,14 @@ public final class Environment {
     private final String text;
     private final Map<String, String> variables;
     private final List<String> values = new ArrayList<>();
-    private final Marks marks;
+    private final ValuePlaceholders marks;
     private int at;
 
     private Environment(String source, String text, Map<String, String> variables) {
         this.source = source;
         this.text = text;
         this.variables = variables;
-        this.marks = Marks.notIn(text, variables.values());
+        this.marks = ValuePlaceholders.notIn(text, variables.values());
     }
 
     /**

@@ -13,19 +13,19 @@ import java.util.regex.Pattern;
  * @param marked the document
  * @param values by the numbers of their marks
  */
-public record ExpandedText(String marked, Marks marks, List<String> values) {
+public record ExpandedText(String marked, ValuePlaceholders marks, List<String> values) {
 
     private static final Pattern REFERENCE =
             Pattern.compile("\\$\\{(?:[^{}\\n]++|\\{[^{}\\n]*+})*+}");
 
     /** A document without references. */
     public static ExpandedText of(String text) {
-        return new ExpandedText(text, Marks.notIn(text, List.of()), List.of());
+        return new ExpandedText(text, ValuePlaceholders.notIn(text, List.of()), List.of());
     }
 
     /** A document whose references stand for their own text, wherever they are. */
     public static ExpandedText keepingReferences(String text) {
-        Marks marks = Marks.notIn(text, List.of());
+        ValuePlaceholders marks = ValuePlaceholders.notIn(text, List.of());
         List<String> values = new ArrayList<>();
         String marked =
                 REFERENCE

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 
 import io.tempo.core.config.Config;
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.Target;
 
 import org.junit.jupiter.api.Test;
@@ -65,12 +65,12 @@ final class ConfigMigrationTest {
                                 .compactionWindow())
                 .hasHours(2);
         assertThat(config.liveStore().wal().path()).hasToString("/data/wal/live-store");
-        Limits limits = config.overrides().defaults();
+        OverrideLimits limits = config.overrides().defaults();
         assertThat(limits.ingestion().rateLimitBytes()).isEqualTo(1000);
         assertThat(limits.metricsGenerator().processors()).containsExactly("span-metrics");
         assertThat(config.overrides().enableLegacyOverrides()).isTrue();
         assertThat(migrated("compactor: {disabled: true}").overrides().defaults().compaction())
-                .matches(Limits.Compaction::compactionDisabled);
+                .matches(OverrideLimits.Compaction::compactionDisabled);
     }
 
     @Test

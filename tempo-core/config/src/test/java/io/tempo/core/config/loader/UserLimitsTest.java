@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.Section;
 
@@ -64,12 +64,12 @@ final class UserLimitsTest {
         UserLimits own =
                 UserLimits.parse(json("\uFEFF{'metrics_generator': {'processors': []}}\r\n"));
 
-        Limits merged = Limits.of(own.over(base));
+        OverrideLimits merged = OverrideLimits.of(own.over(base));
 
         assertThat(merged.metricsGenerator().processors()).isEmpty();
         assertThat(merged.forwarders()).containsExactly("kept");
-        assertThat(merged.ingestion()).isEqualTo(Limits.of(base).ingestion());
-        assertThat(Limits.of(base).metricsGenerator().processors()).hasSize(1);
+        assertThat(merged.ingestion()).isEqualTo(OverrideLimits.of(base).ingestion());
+        assertThat(OverrideLimits.of(base).metricsGenerator().processors()).hasSize(1);
     }
 
     /** Any value at any key is refused, or gives limits that can be shown and stored again. */
@@ -115,11 +115,13 @@ final class UserLimitsTest {
                 continue;
             }
             accepted++;
-            Limits expected = Limits.of(limits.over(defaults));
-            assertThat(Limits.of(UserLimits.parse(limits.toBytes()).over(defaults)))
+            OverrideLimits expected = OverrideLimits.of(limits.over(defaults));
+            assertThat(OverrideLimits.of(UserLimits.parse(limits.toBytes()).over(defaults)))
                     .as(patch)
                     .isEqualTo(expected);
-            assertThat(Limits.of(UserLimits.of(limits.over(defaults)).over(defaults)).forwarders())
+            assertThat(
+                            OverrideLimits.of(UserLimits.of(limits.over(defaults)).over(defaults))
+                                    .forwarders())
                     .isEqualTo(expected.forwarders());
         }
         assertThat(accepted).isBetween(200, 1500);

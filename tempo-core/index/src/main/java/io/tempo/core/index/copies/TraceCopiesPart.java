@@ -1,7 +1,7 @@
 package io.tempo.core.index.copies;
 
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.block.RowCopy;
+import io.tempo.core.block.RowCopier;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
@@ -12,7 +12,7 @@ import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.StoredPage;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.Rows;
+import io.tempo.core.parquet.RowSelection;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -92,7 +92,7 @@ public final class TraceCopiesPart implements IndexPart {
         @Override
         public void add(int number, TraceTable table) {
             rowGroup = number;
-            rows = CopiedTraces.of(table, split);
+            rows = TraceCopySelector.of(table, split);
         }
 
         @Override
@@ -106,10 +106,10 @@ public final class TraceCopiesPart implements IndexPart {
                             * traces
                             / Math.max(1, block.meta().totalObjects());
             Optional<byte[]> copy =
-                    RowCopy.write(
+                    RowCopier.write(
                             block.file(),
                             rowGroup,
-                            Rows.range(0, traces).select(rows),
+                            RowSelection.range(0, traces).select(rows),
                             Math.min(maxBytes, (long) (MAX_SHARE_OF_ROW_GROUP * rowGroupBytes)));
             if (copy.isPresent()) {
                 TraceIds ids = block.traceIds(rowGroup);

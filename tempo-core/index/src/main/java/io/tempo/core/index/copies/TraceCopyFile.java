@@ -2,7 +2,7 @@ package io.tempo.core.index.copies;
 
 import com.google.common.primitives.Ints;
 
-import io.tempo.core.block.RowCopy;
+import io.tempo.core.block.RowCopier;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.PageInput;
@@ -97,7 +97,7 @@ public final class TraceCopyFile {
      * @throws IOException if the index is missing or damaged
      */
     public ParquetFile fetch(IndexFile index) throws IOException {
-        return RowCopy.open(
+        return RowCopier.open(
                 index.fetch(TraceCopiesPart.DIRECTORY, List.of(page)).getFirst().content());
     }
 

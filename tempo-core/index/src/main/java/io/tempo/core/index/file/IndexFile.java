@@ -33,7 +33,7 @@ public final class IndexFile implements Cacheable {
     private final RangeReader reader;
     private final IndexCache cache;
     private final ByteBuffer tail;
-    private final IndexHead head;
+    private final IndexHeader head;
     private final int headChecksum;
     private final boolean isOutdated;
     private final Map<UUID, Integer> memberNumbers = new HashMap<>();
@@ -78,7 +78,7 @@ public final class IndexFile implements Cacheable {
             RangeReader reader,
             IndexCache cache,
             ByteBuffer tail,
-            IndexHead head,
+            IndexHeader head,
             int headChecksum,
             boolean isOutdated) {
         this.isOutdated = isOutdated;
@@ -103,38 +103,38 @@ public final class IndexFile implements Cacheable {
     public static IndexFile open(String key, RangeReader reader, IndexCache cache, int tailBytes)
             throws IOException {
         long size = reader.size();
-        if (size < IndexHead.TRAILER_BYTES) {
+        if (size < IndexHeader.TRAILER_BYTES) {
             throw new DamagedIndexException(key, "it has only " + size + " bytes");
         }
         int tailLength = (int) Math.min(size, tailBytes);
         ByteBuffer tail = read(key, reader, size - tailLength, tailLength);
-        int trailerAt = tailLength - IndexHead.TRAILER_BYTES;
-        PageInput trailer = new PageInput(tail.slice(trailerAt, IndexHead.TRAILER_BYTES));
+        int trailerAt = tailLength - IndexHeader.TRAILER_BYTES;
+        PageInput trailer = new PageInput(tail.slice(trailerAt, IndexHeader.TRAILER_BYTES));
         int length = trailer.readInt();
         int checksum = trailer.readInt();
         int version = trailer.readInt();
-        if (trailer.readInt() != IndexHead.MAGIC) {
+        if (trailer.readInt() != IndexHeader.MAGIC) {
             throw new DamagedIndexException(key, "it does not end with TIDX");
         }
-        if (version != IndexHead.VERSION) {
+        if (version != IndexHeader.VERSION) {
             throw new IndexVersionException(key, version);
         }
-        long offset = size - IndexHead.TRAILER_BYTES - length;
-        if (length < 0 || length > IndexHead.MAX_PAGE_BYTES || offset < 0) {
+        long offset = size - IndexHeader.TRAILER_BYTES - length;
+        if (length < 0 || length > IndexHeader.MAX_PAGE_BYTES || offset < 0) {
             throw new DamagedIndexException(key, "its head cannot have " + length + " bytes");
         }
         if (length > trailerAt) {
             // The small pages that most queries need lie just before the head.
             long start = Math.max(0, offset - tailBytes);
             tail = read(key, reader, start, (int) (size - start));
-            trailerAt = tail.limit() - IndexHead.TRAILER_BYTES;
+            trailerAt = tail.limit() - IndexHeader.TRAILER_BYTES;
         }
         ByteBuffer bytes = tail.slice(trailerAt - length, length);
-        if (IndexHead.checksum(bytes) != checksum) {
+        if (IndexHeader.checksum(bytes) != checksum) {
             throw new DamagedIndexException(key, "the checksum of its head is wrong");
         }
         try {
-            IndexHead head = IndexHead.decode(new PageInput(bytes), offset);
+            IndexHeader head = IndexHeader.decode(new PageInput(bytes), offset);
             return new IndexFile(key, reader, cache, tail, head, checksum, false);
         } catch (IOException e) {
             throw new DamagedIndexException(key, "head: " + e.getMessage());
@@ -155,7 +155,7 @@ public final class IndexFile implements Cacheable {
         Map<String, List<IndexPage>> parts = new HashMap<>(head.parts());
         parts.keySet().removeIf(name -> prefixes.stream().anyMatch(name::startsWith));
         return new IndexFile(
-                key, reader, cache, tail, new IndexHead(members(), parts), headChecksum, true);
+                key, reader, cache, tail, new IndexHeader(members(), parts), headChecksum, true);
     }
 
     /** Whether it is the result of {@link #outdated}. */
@@ -257,7 +257,7 @@ public final class IndexFile implements Cacheable {
         List<StoredPage> checked = new ArrayList<>(pages.size());
         for (IndexPage page : pages) {
             ByteBuffer stored = bytes.slice((int) (page.offset() - start), page.length());
-            if (IndexHead.checksum(stored) != page.checksum()) {
+            if (IndexHeader.checksum(stored) != page.checksum()) {
                 throw new DamagedIndexException(
                         key,
                         "page of %s at offset %d: the checksum is wrong"

@@ -31,8 +31,8 @@ public record IndexPage(long offset, int length, int rawLength, int checksum) {
      */
     public static IndexPage read(PageInput in, long previousEnd, long maxEnd) throws IOException {
         long offset = previousEnd + in.readZigzag();
-        int length = in.readVarint(IndexHead.MAX_PAGE_BYTES);
-        int rawLength = length + in.readVarint(IndexHead.MAX_PAGE_BYTES - length);
+        int length = in.readVarint(IndexHeader.MAX_PAGE_BYTES);
+        int rawLength = length + in.readVarint(IndexHeader.MAX_PAGE_BYTES - length);
         if (offset < 0 || offset > maxEnd - length) {
             throw new IOException("a page at offset " + offset + " is outside of the file");
         }

@@ -9,7 +9,13 @@ public final class IndexVersionException extends IOException {
     private final int version;
 
     IndexVersionException(String key, int version) {
-        super("index file " + key + " has version " + version + ", expected " + IndexHead.VERSION);
+        super(
+                "index file "
+                        + key
+                        + " has version "
+                        + version
+                        + ", expected "
+                        + IndexHeader.VERSION);
         this.version = version;
     }
 
@@ -21,6 +27,6 @@ public final class IndexVersionException extends IOException {
 
     /** Whether the file is to be made again. That of a later release is left to that release. */
     public boolean isEarlier() {
-        return version < IndexHead.VERSION;
+        return version < IndexHeader.VERSION;
     }
 }

@@ -119,7 +119,7 @@ public final class IndexWriter {
         for (HeldPage page : held) {
             parts.get(page.part).set(page.number, append(page.stored));
         }
-        byte[] head = new IndexHead(members, parts).encode();
+        byte[] head = new IndexHeader(members, parts).encode();
         out.write(head);
         out.flush();
         return size + head.length;
@@ -135,13 +135,14 @@ public final class IndexWriter {
     public IndexPage append(StoredPage stored) throws IOException {
         int rawLength = stored.rawLength();
         checkCancelled();
-        if (rawLength > IndexHead.MAX_PAGE_BYTES) {
+        if (rawLength > IndexHeader.MAX_PAGE_BYTES) {
             throw new IOException(
                     "an index page has %d bytes, expected at most %d"
-                            .formatted(rawLength, IndexHead.MAX_PAGE_BYTES));
+                            .formatted(rawLength, IndexHeader.MAX_PAGE_BYTES));
         }
         IndexPage page =
-                new IndexPage(size, stored.length(), rawLength, IndexHead.checksum(stored.bytes()));
+                new IndexPage(
+                        size, stored.length(), rawLength, IndexHeader.checksum(stored.bytes()));
         ByteBuffer bytes = stored.bytes();
         out.write(bytes.array(), bytes.arrayOffset(), stored.length());
         size += stored.length();

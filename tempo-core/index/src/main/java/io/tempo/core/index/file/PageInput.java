@@ -25,7 +25,7 @@ public final class PageInput {
         int length = Math.max(0, bytes.length - Integer.BYTES);
         ByteBuffer content = ByteBuffer.wrap(bytes, 0, length);
         PageInput checksum = new PageInput(ByteBuffer.wrap(bytes).position(length));
-        if (checksum.readInt() != IndexHead.checksum(content)) {
+        if (checksum.readInt() != IndexHeader.checksum(content)) {
             throw new IOException("the checksum is wrong");
         }
         return new PageInput(content);

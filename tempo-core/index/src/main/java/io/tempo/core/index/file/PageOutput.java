@@ -80,7 +80,7 @@ public final class PageOutput {
 
     /** Appends the CRC-32C of all that was written; see {@link PageInput#checked}. */
     public void writeChecksum() {
-        writeInt(IndexHead.checksum(ByteBuffer.wrap(bytes, 0, size)));
+        writeInt(IndexHeader.checksum(ByteBuffer.wrap(bytes, 0, size)));
     }
 
     public int size() {

@@ -108,7 +108,7 @@ final class FlatBatch implements TraceTable {
 
     private StringColumn readStrings(StringField field) {
         if (!FlatColumns.OF_TRACES.contains(field)) {
-            return Dictionary.texts(values(FlatColumns.name(field).orElseThrow()));
+            return FlatDictionary.texts(values(FlatColumns.name(field).orElseThrow()));
         }
         StringColumn stored = rowGroup.strings(field);
         int[] ids = new int[spanCount];
@@ -122,8 +122,8 @@ final class FlatBatch implements TraceTable {
         if (!pages.covers(name)) {
             return values.computeIfAbsent(name, _ -> ofSpans(rowGroup.attribute(scope, key)));
         }
-        Dictionary dictionary = pages.dictionary(name);
-        if (dictionary == Dictionary.ABSENT) {
+        FlatDictionary dictionary = pages.dictionary(name);
+        if (dictionary == FlatDictionary.ABSENT) {
             return null;
         }
         return scope == AttributeScope.RESOURCE ? dictionary.values() : values(name);
@@ -137,7 +137,7 @@ final class FlatBatch implements TraceTable {
         int[] first = rowGroup.traceSpanStart();
         long[] spans = read(FlatColumns.POSITION);
         Arrays.setAll(spans, row -> first[traceRows[row]] + spans[row]);
-        return Dictionary.gather(stored, spans);
+        return FlatDictionary.gather(stored, spans);
     }
 
     @Override

@@ -43,7 +43,7 @@ final class FlatPages {
     private final FlatDirectory directory;
     private final ReadThrottle gate;
     private final Map<IndexPage, StoredPage> fetched = new ConcurrentHashMap<>();
-    private final Map<String, Dictionary> dictionaries = new HashMap<>();
+    private final Map<String, FlatDictionary> dictionaries = new HashMap<>();
     private final int[] scratch;
     private long[] traceSeconds;
     private long bytesRead;
@@ -143,35 +143,35 @@ final class FlatPages {
         return directory.chunkRows().get(chunk);
     }
 
-    Dictionary dictionary(String name) {
+    FlatDictionary dictionary(String name) {
         return dictionaries.computeIfAbsent(
                 name,
                 _ ->
                         directory
                                 .dictionary(name)
                                 .map(page -> decode(name, page))
-                                .orElse(Dictionary.ABSENT));
+                                .orElse(FlatDictionary.ABSENT));
     }
 
-    private Dictionary decode(String name, IndexPage page) {
+    private FlatDictionary decode(String name, IndexPage page) {
         // Reserve memory for the page, the growing string buffer, and three numbers per code.
         gate.beforeDecode(8L * page.rawLength());
         try {
-            return Dictionary.decode(fetched.get(page).content());
+            return FlatDictionary.decode(fetched.get(page).content());
         } catch (IOException e) {
             throw malformed(name, e);
         }
     }
 
     /**
-     * Returns each trace's start second. The start column stores {@link TraceSeconds} in place of a
-     * dictionary.
+     * Returns each trace's start second. The start column stores {@link TraceStartSeconds} in place
+     * of a dictionary.
      */
     long[] traceSeconds(int traces) {
         if (traceSeconds == null) {
             try {
                 traceSeconds =
-                        TraceSeconds.decode(
+                        TraceStartSeconds.decode(
                                 content(directory.dictionary(FlatColumns.START)), traces);
             } catch (IOException e) {
                 throw malformed(FlatColumns.START, e);

@@ -15,7 +15,7 @@ import io.tempo.core.names.OperationNamer;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.traceql.engine.WindowOverlap;
-import io.tempo.core.traceql.metrics.FlatComparison;
+import io.tempo.core.traceql.metrics.FlatTableCompare;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
@@ -320,10 +320,10 @@ public final class FlatScan {
     /**
      * Starts a {@code compare()} by counting the flat table's fields. Throws like {@link #forEach}.
      */
-    public FlatComparison compare(
+    public FlatTableCompare compare(
             MetricsPlan plan, TraceIds skipped, PartialSeries result, BooleanSupplier cancelled) {
-        FlatComparison comparison =
-                new FlatComparison(
+        FlatTableCompare comparison =
+                new FlatTableCompare(
                         plan,
                         rowGroup,
                         column ->

@@ -57,7 +57,7 @@ final class FlatTableBuilder {
             Set.of(FlatColumns.TRACE, FlatColumns.START, FlatColumns.RESOURCE);
 
     private final long maxBytes;
-    private final FlatOrder order;
+    private final FlatRowOrder order;
     private final int[] spanResource;
     private final int storedResources;
     private final DistinctResources resources;
@@ -84,7 +84,7 @@ final class FlatTableBuilder {
      */
     FlatTableBuilder(TraceTable table, long maxBytes) {
         this.maxBytes = maxBytes;
-        this.order = new FlatOrder(table);
+        this.order = new FlatRowOrder(table);
         this.spanResource = table.spanResource();
         this.storedResources = table.resourceCount();
         this.resources = new DistinctResources(storedResources);
@@ -153,7 +153,7 @@ final class FlatTableBuilder {
         }
         add(
                 FlatColumns.START,
-                pages(StoredPage.of(TraceSeconds.encode(traceStarts, table.traceCount()))));
+                pages(StoredPage.of(TraceStartSeconds.encode(traceStarts, table.traceCount()))));
     }
 
     private void addParents(TraceTable table) {
@@ -162,7 +162,8 @@ final class FlatTableBuilder {
         // The operator ">" ignores spans without nested set numbers.
         Arrays.setAll(parents, span -> numbered[span] > 0 ? parents[span] : -1);
         StringColumn names = table.strings(StringField.SPAN_NAME);
-        DictionaryBuilder ofNames = new DictionaryBuilder(names.strings(), new long[0], MAX_VALUES);
+        FlatDictionaryBuilder ofNames =
+                new FlatDictionaryBuilder(names.strings(), new long[0], MAX_VALUES);
         add(
                 FlatColumns.PARENT_NAME,
                 ofParents(
@@ -172,8 +173,8 @@ final class FlatTableBuilder {
         AttributeColumn services =
                 table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
         if (services != null) {
-            DictionaryBuilder values =
-                    new DictionaryBuilder(services.strings(), services.elements(), MAX_VALUES);
+            FlatDictionaryBuilder values =
+                    new FlatDictionaryBuilder(services.strings(), services.elements(), MAX_VALUES);
             int[] codes = new int[storedResources];
             Arrays.setAll(codes, r -> values.number(services.types()[r], services.values()[r]));
             add(
@@ -183,10 +184,10 @@ final class FlatTableBuilder {
     }
 
     private List<StoredPage> ofParents(
-            int[] parents, DictionaryBuilder values, IntUnaryOperator codeOfSpan) {
+            int[] parents, FlatDictionaryBuilder values, IntUnaryOperator codeOfSpan) {
         for (int span = 0; span < numbers.length; span++) {
             int code = parents[span] < 0 ? 0 : codeOfSpan.applyAsInt(parents[span]);
-            if (code == DictionaryBuilder.FULL) {
+            if (code == FlatDictionaryBuilder.FULL) {
                 return List.of();
             }
             numbers[order.rowOf(span)] = code;
@@ -197,8 +198,8 @@ final class FlatTableBuilder {
     private List<StoredPage> intrinsic(TraceTable table, TableColumn field) {
         StringColumn texts = field instanceof StringField text ? table.strings(text) : null;
         long[] integers = field instanceof NumberField number ? table.numbers(number) : null;
-        DictionaryBuilder values =
-                new DictionaryBuilder(
+        FlatDictionaryBuilder values =
+                new FlatDictionaryBuilder(
                         texts == null ? ByteStrings.EMPTY : texts.strings(),
                         new long[0],
                         MAX_VALUES);
@@ -207,7 +208,7 @@ final class FlatTableBuilder {
                     texts == null
                             ? values.number(ValueType.INT, integers[span])
                             : values.number(ValueType.STRING, texts.ids()[span]);
-            if (code == DictionaryBuilder.FULL) {
+            if (code == FlatDictionaryBuilder.FULL) {
                 return List.of();
             }
             numbers[order.rowOf(span)] = code;
@@ -245,12 +246,12 @@ final class FlatTableBuilder {
         boolean isSparse = entries.count() <= numbers.length / SPARSE;
         int maxValues =
                 Math.clamp(entries.count() / (isSparse ? 1 : FEW_REPEATS), FEW_VALUES, MAX_VALUES);
-        DictionaryBuilder values =
-                new DictionaryBuilder(entries.strings(), entries.elements(), maxValues);
+        FlatDictionaryBuilder values =
+                new FlatDictionaryBuilder(entries.strings(), entries.elements(), maxValues);
         Arrays.fill(numbers, 0);
         for (int e = 0; e < entries.count(); e++) {
             int code = values.number(entries.types()[e], entries.values()[e]);
-            if (code == DictionaryBuilder.FULL) {
+            if (code == FlatDictionaryBuilder.FULL) {
                 return List.of();
             }
             numbers[order.rowOf(entries.owners()[e])] = code;
@@ -262,12 +263,13 @@ final class FlatTableBuilder {
         if (resourceBytes > maxBytes) {
             return false;
         }
-        DictionaryBuilder values =
-                new DictionaryBuilder(entries.strings(), entries.elements(), DistinctResources.MAX);
+        FlatDictionaryBuilder values =
+                new FlatDictionaryBuilder(
+                        entries.strings(), entries.elements(), DistinctResources.MAX);
         int[] ofStored = new int[storedResources];
         for (int e = 0; e < entries.count(); e++) {
             int number = values.number(entries.types()[e], entries.values()[e]);
-            if (number == DictionaryBuilder.FULL) {
+            if (number == FlatDictionaryBuilder.FULL) {
                 return false;
             }
             ofStored[entries.owners()[e]] = number;
@@ -292,7 +294,7 @@ final class FlatTableBuilder {
                     attribute.name,
                     List.of(
                             StoredPage.of(
-                                    Dictionary.encode(
+                                    FlatDictionary.encode(
                                             attribute.values, attribute.numbers, chunks))));
         }
     }
@@ -300,7 +302,7 @@ final class FlatTableBuilder {
     private List<StoredPage> codedPages(ByteStrings values) {
         return pages(
                 StoredPage.of(
-                        Dictionary.encode(values, code -> code, chunksOfCodes(values.size()))));
+                        FlatDictionary.encode(values, code -> code, chunksOfCodes(values.size()))));
     }
 
     private long[] chunksOfCodes(int codes) {

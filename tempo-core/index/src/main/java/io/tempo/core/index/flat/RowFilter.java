@@ -3,8 +3,8 @@ package io.tempo.core.index.flat;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
-import io.tempo.core.index.rows.Filters;
-import io.tempo.core.index.rows.RowTable;
+import io.tempo.core.index.rows.SpanConditionEvaluator;
+import io.tempo.core.index.rows.SyntheticSpanTable;
 import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
@@ -118,7 +118,7 @@ sealed interface RowFilter {
             return new OfColumn(
                     FlatColumns.name(column.get()).orElseThrow(),
                     column.get(),
-                    Filters.plan(List.of(condition)));
+                    SpanConditionEvaluator.plan(List.of(condition)));
         }
         return condition instanceof BinaryOperation chain && chain.operator().isLogical()
                 ? new Junction(
@@ -173,7 +173,8 @@ sealed interface RowFilter {
     /**
      * A filter that is bound to one table.
      *
-     * @param chunks a mask of the chunks that may have passing rows; see {@link Dictionary#chunks}
+     * @param chunks a mask of the chunks that may have passing rows; see {@link
+     *     FlatDictionary#chunks}
      * @param share the estimated fraction of their rows that pass, assuming equally frequent codes
      * @param rows returns a chunk's passing rows as a new set
      */
@@ -213,8 +214,9 @@ sealed interface RowFilter {
             if (!pages.covers(name)) {
                 return ALL.bind(pages);
             }
-            Dictionary dictionary = pages.dictionary(name);
-            Bits passing = Filters.evaluate(condition, table(dictionary)).candidates();
+            FlatDictionary dictionary = pages.dictionary(name);
+            Bits passing =
+                    SpanConditionEvaluator.evaluate(condition, table(dictionary)).candidates();
             byte[] passes = new byte[dictionary.size()];
             long chunks = 0;
             // Code 0 means that there is no parent, which never matches.
@@ -231,12 +233,12 @@ sealed interface RowFilter {
                     chunk -> rows(pages.ints(name, chunk), pages.rows(chunk), passes));
         }
 
-        private RowTable table(Dictionary dictionary) {
-            RowTable table = new RowTable(dictionary.size(), List.of());
+        private SyntheticSpanTable table(FlatDictionary dictionary) {
+            SyntheticSpanTable table = new SyntheticSpanTable(dictionary.size(), List.of());
             switch (column) {
                 case NumberField field -> table.numbers.put(field, dictionary.values().values());
                 case StringField field ->
-                        table.strings.put(field, Dictionary.texts(dictionary.values()));
+                        table.strings.put(field, FlatDictionary.texts(dictionary.values()));
                 case TableColumn.Attribute attribute ->
                         table.attributes.put(attribute.key(), dictionary.values());
                 default -> throw new IllegalStateException(column + " has no dictionary");

@@ -22,19 +22,19 @@ import java.util.function.BinaryOperator;
 import java.util.function.ToIntFunction;
 
 /**
- * An in-memory rollup with only the sections that {@link Sums} need. Immutable.
+ * An in-memory rollup with only the sections that {@link SummedRollups} need. Immutable.
  *
- * @param directory an encoded {@link Directory}
+ * @param directory an encoded {@link RollupDirectory}
  */
 record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> sections) {
 
     /** The layers that are summed. Finer ones would hardly be smaller than their inputs. */
-    private static final Set<Layer> LAYERS =
+    private static final Set<RollupLayer> LAYERS =
             Set.of(
-                    Layer.STEP_COUNTS,
-                    Layer.STEP_HISTOGRAMS,
-                    Layer.HOUR_SKETCHES,
-                    Layer.HOUR_HISTOGRAMS);
+                    RollupLayer.STEP_COUNTS,
+                    RollupLayer.STEP_HISTOGRAMS,
+                    RollupLayer.HOUR_SKETCHES,
+                    RollupLayer.HOUR_HISTOGRAMS);
 
     /** The sections of a sum, in their stored order. */
     static final List<RollupSection> SUMMED =
@@ -48,7 +48,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
 
     /** Reads the rollup of a block's own index; empty if it has none. */
     static Optional<CoarseRollup> of(IndexFile block) throws IOException {
-        Rollups own = Rollups.ofMembers(block);
+        RollupReader own = RollupReader.ofMembers(block);
         if (!own.has(0)) {
             return Optional.empty();
         }
@@ -99,16 +99,16 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         return sum(
                 List.of(this),
                 List.of(RollupView.OPERATIONS),
-                Set.of(Dimension.NAME, Dimension.OPERATION));
+                Set.of(RollupDimension.NAME, RollupDimension.OPERATION));
     }
 
     private static CoarseRollup sum(
-            List<CoarseRollup> rollups, List<RollupView> views, Set<Dimension> dropped)
+            List<CoarseRollup> rollups, List<RollupView> views, Set<RollupDimension> dropped)
             throws IOException {
-        List<Directory> directories = new ArrayList<>();
-        Timeline.Builder timeline = new Timeline.Builder();
+        List<RollupDirectory> directories = new ArrayList<>();
+        HourlyTimeBounds.Builder timeline = new HourlyTimeBounds.Builder();
         for (CoarseRollup rollup : rollups) {
-            directories.add(Directory.decode(rollup.directory.duplicate()));
+            directories.add(RollupDirectory.decode(rollup.directory.duplicate()));
             timeline.add(directories.getLast().timeline());
         }
         PageOutput directory = new PageOutput();
@@ -116,7 +116,8 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         Map<RollupView, List<TierBuilder>> summed = new EnumMap<>(RollupView.class);
         Map<RollupSection, ByteBuffer> sections = new HashMap<>();
         for (RollupView view : RollupView.values()) {
-            List<Groups> groups = directories.stream().map(each -> each.views().get(view)).toList();
+            List<RollupGroups> groups =
+                    directories.stream().map(each -> each.views().get(view)).toList();
             if (!views.contains(view) || groups.stream().anyMatch(Objects::isNull)) {
                 continue;
             }
@@ -128,7 +129,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
             }
             summed.put(view, tiers);
         }
-        Groups.writeAll(summed, directory);
+        RollupGroups.writeAll(summed, directory);
         return new CoarseRollup(ByteBuffer.wrap(directory.toByteArray()), sections);
     }
 
@@ -150,15 +151,15 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         TierSum(
                 RollupView view,
                 int tier,
-                Set<Dimension> dropped,
+                Set<RollupDimension> dropped,
                 List<CoarseRollup> rollups,
-                List<Groups> theirGroups) {
+                List<RollupGroups> theirGroups) {
             this.view = view;
             this.tier = tier;
             this.groups = new TierBuilder(view, MAX_GROUPS, new TierCounts(0, 0, coarsener), null);
             dropped.forEach(groups::drop);
-            for (Groups own : theirGroups) {
-                for (Dimension dimension : view.dimensions) {
+            for (RollupGroups own : theirGroups) {
+                for (RollupDimension dimension : view.dimensions) {
                     if (groups.has(dimension) && (own.dropped(tier) & view.bit(dimension)) != 0) {
                         groups.drop(dimension);
                     }
@@ -173,7 +174,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
             inputs.removeIf(input -> input.numbers.isEmpty());
         }
 
-        private List<Integer> numbers(Groups own) {
+        private List<Integer> numbers(RollupGroups own) {
             List<Integer> numbers = new ArrayList<>();
             for (int group = own.start(tier); group < own.start(tier + 1); group++) {
                 numbers.add(groups.group(own.valuesOf(group)));
@@ -206,7 +207,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
 
         /** Decodes one group at a time, which bounds the memory. */
         private void writeCounts(RollupSection.OfCounts wanted, PageOutput out) throws IOException {
-            record Encoded(Layer layer, ByteBuffer counts) {}
+            record Encoded(RollupLayer layer, ByteBuffer counts) {}
             Map<Integer, List<Encoded>> byGroup = new TreeMap<>();
             for (Input input : inputs) {
                 var source =
@@ -230,18 +231,19 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         }
 
         private void writeTotals(RollupSection section, PageOutput out) throws IOException {
-            Map<Integer, Map<Long, Totals>> byGroup = new TreeMap<>();
+            Map<Integer, Map<Long, DurationTotals>> byGroup = new TreeMap<>();
             for (Input input : inputs) {
                 PageInput in = input.read(section);
                 for (int group : input.numbers) {
-                    Map<Long, Totals> sums = byGroup.computeIfAbsent(group, _ -> new TreeMap<>());
+                    Map<Long, DurationTotals> sums =
+                            byGroup.computeIfAbsent(group, _ -> new TreeMap<>());
                     for (int hours = in.readCount(); hours > 0; hours--) {
-                        sums.computeIfAbsent(in.readVarint(), _ -> new Totals())
-                                .add(Totals.read(in));
+                        sums.computeIfAbsent(in.readVarint(), _ -> new DurationTotals())
+                                .add(DurationTotals.read(in));
                     }
                 }
             }
-            byGroup.values().forEach(hours -> Totals.write(hours, out));
+            byGroup.values().forEach(hours -> DurationTotals.write(hours, out));
         }
 
         /**
@@ -250,24 +252,25 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
          */
         private void writeExemplars(RollupSection section, PageOutput out) throws IOException {
             record Key(int group, long quarter) {}
-            Map<Key, Candidate> best = new HashMap<>();
-            long seconds = ExemplarSlots.QUARTER_NANOS / Layer.SECOND_NANOS;
+            Map<Key, ExemplarCandidate> best = new HashMap<>();
+            long seconds = ExemplarSlots.QUARTER_NANOS / RollupLayer.SECOND_NANOS;
             for (Input input : inputs) {
                 if (input.rollup.bytes(section) == 0) {
                     continue;
                 }
                 PageInput in = input.read(section);
                 seconds = Math.max(seconds, in.readVarint());
-                for (Candidate own : Candidate.decode(in, 0, input.numbers.size())) {
-                    Candidate span = own.in(input.numbers.get(own.group()));
+                for (ExemplarCandidate own :
+                        ExemplarCandidate.decode(in, 0, input.numbers.size())) {
+                    ExemplarCandidate span = own.in(input.numbers.get(own.group()));
                     best.merge(
-                            new Key(span.group(), Candidate.quarter(span.startNanos())),
+                            new Key(span.group(), ExemplarCandidate.quarter(span.startNanos())),
                             span,
-                            BinaryOperator.minBy(Candidate.BEST_FIRST));
+                            BinaryOperator.minBy(ExemplarCandidate.BEST_FIRST));
                 }
             }
             out.writeVarint(seconds);
-            Candidate.encode(List.copyOf(best.values()), out);
+            ExemplarCandidate.encode(List.copyOf(best.values()), out);
         }
     }
 }

@@ -17,7 +17,7 @@ final class GroupCounts {
     private static final int COUNT_BITS = 15;
     private static final int BIN_BITS = 14;
     private static final int MAX_COUNT = (1 << COUNT_BITS) - 1;
-    private static final long MAX_CELL = Long.MAX_VALUE / Layer.SECOND_NANOS;
+    private static final long MAX_CELL = Long.MAX_VALUE / RollupLayer.SECOND_NANOS;
 
     private static final int DIGIT = 0xFF;
     private static final int LEAST_RADIX_SORTED = 100;
@@ -36,7 +36,7 @@ final class GroupCounts {
     private int size;
 
     void add(long cell, int bin, long count) {
-        long place = ((cell << BIN_BITS) | (bin + Precision.BIN_LIMIT)) << COUNT_BITS;
+        long place = ((cell << BIN_BITS) | (bin + DurationPrecision.BIN_LIMIT)) << COUNT_BITS;
         for (long rest = count; rest > 0; rest -= MAX_COUNT) {
             if (size == entries.length) {
                 entries = Arrays.copyOf(entries, size + size / 2);
@@ -103,7 +103,8 @@ final class GroupCounts {
     }
 
     private int bin(int i) {
-        return ((int) (entries[i] >>> COUNT_BITS) & ((1 << BIN_BITS) - 1)) - Precision.BIN_LIMIT;
+        return ((int) (entries[i] >>> COUNT_BITS) & ((1 << BIN_BITS) - 1))
+                - DurationPrecision.BIN_LIMIT;
     }
 
     private int count(int i) {
@@ -112,7 +113,7 @@ final class GroupCounts {
 
     /** Converts sorted counts to coarser layers, with reusable buffers. Not thread-safe. */
     static final class Coarsener {
-        private final long[] byBin = new long[2 * Precision.BIN_LIMIT];
+        private final long[] byBin = new long[2 * DurationPrecision.BIN_LIMIT];
         private final long[] used = new long[byBin.length / Long.SIZE];
 
         private final GroupCounts coarse = new GroupCounts();
@@ -121,7 +122,7 @@ final class GroupCounts {
          * Converts counts to a layer that {@code from} covers. The result is sorted, and valid
          * until the next call.
          */
-        GroupCounts convert(GroupCounts counts, Layer from, Layer to) {
+        GroupCounts convert(GroupCounts counts, RollupLayer from, RollupLayer to) {
             if (from == to) {
                 return counts;
             }
@@ -132,7 +133,9 @@ final class GroupCounts {
                 int low = used.length;
                 int high = 0;
                 for (; i < counts.size && counts.cell(i) < (cell + 1) * ratio; i++) {
-                    int at = to.precision.of(counts.bin(i), from.precision) + Precision.BIN_LIMIT;
+                    int at =
+                            to.precision.of(counts.bin(i), from.precision)
+                                    + DurationPrecision.BIN_LIMIT;
                     byBin[at] += counts.count(i);
                     used[at / Long.SIZE] |= 1L << at;
                     low = Math.min(low, at / Long.SIZE);
@@ -141,7 +144,7 @@ final class GroupCounts {
                 for (int word = low; word <= high; word++) {
                     for (; used[word] != 0; used[word] &= used[word] - 1) {
                         int at = word * Long.SIZE + Long.numberOfTrailingZeros(used[word]);
-                        coarse.add(cell, at - Precision.BIN_LIMIT, byBin[at]);
+                        coarse.add(cell, at - DurationPrecision.BIN_LIMIT, byBin[at]);
                         byBin[at] = 0;
                     }
                 }
@@ -176,7 +179,7 @@ final class GroupCounts {
         BitOutput out = new BitOutput();
         out.write(repeats ? spans : places, SMALL);
         out.write(cell(0), CELL);
-        out.write((long) low + Precision.BIN_LIMIT, BIN);
+        out.write((long) low + DurationPrecision.BIN_LIMIT, BIN);
         out.write(width, SMALL);
         out.write(gapOrder, SMALL);
         out.write(repeats ? 0 : countOrder + 1, 0);
@@ -254,11 +257,11 @@ final class GroupCounts {
             in = new BitInput(encoded);
             left = in.read(SMALL);
             cell = in.read(CELL);
-            low = in.read(BIN) - Precision.BIN_LIMIT;
+            low = in.read(BIN) - DurationPrecision.BIN_LIMIT;
             width = in.read(SMALL);
             gapOrder = (int) Math.min(Long.SIZE, in.read(SMALL));
             countOrder = (int) Math.min(Long.SIZE, in.read(0)) - 1;
-            if (width == 0 || low + width > Precision.BIN_LIMIT) {
+            if (width == 0 || low + width > DurationPrecision.BIN_LIMIT) {
                 throw new IOException(
                         "a rollup has an invalid range of duration bins, ending at "
                                 + (low + width));

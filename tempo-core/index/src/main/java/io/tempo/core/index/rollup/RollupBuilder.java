@@ -34,7 +34,7 @@ final class RollupBuilder implements IndexPart.Builder {
      */
     private static final RollupSection REQUEST_SKETCHES =
             new RollupSection.OfCounts(
-                    RollupView.OPERATIONS, RollupView.REQUESTS, Layer.SECOND_SKETCHES);
+                    RollupView.OPERATIONS, RollupView.REQUESTS, RollupLayer.SECOND_SKETCHES);
 
     private static final double SHARE_OF_REQUEST_SKETCHES = 0.01;
 
@@ -61,8 +61,8 @@ final class RollupBuilder implements IndexPart.Builder {
 
     private final long requestSketchBytes;
     private long maxBytes;
-    private final Timeline.Builder timeline = new Timeline.Builder();
-    private final Map<RollupView, ViewBuilder> views = new EnumMap<>(RollupView.class);
+    private final HourlyTimeBounds.Builder timeline = new HourlyTimeBounds.Builder();
+    private final Map<RollupView, RollupViewBuilder> views = new EnumMap<>(RollupView.class);
     private Map<RollupSection, byte[]> kept = new HashMap<>();
     private boolean leftOut;
 
@@ -77,7 +77,9 @@ final class RollupBuilder implements IndexPart.Builder {
         long maxShortCells = block.meta().size() / BLOCK_BYTES_PER_EXEMPLAR;
         long tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
         for (RollupView view : RollupView.values()) {
-            views.put(view, new ViewBuilder(view, maxGroups, maxShortCells, tierBytes, coarsener));
+            views.put(
+                    view,
+                    new RollupViewBuilder(view, maxGroups, maxShortCells, tierBytes, coarsener));
         }
     }
 
@@ -98,7 +100,7 @@ final class RollupBuilder implements IndexPart.Builder {
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
-        Groups.writeAll(Maps.transformValues(views, ViewBuilder::tiers), directory);
+        RollupGroups.writeAll(Maps.transformValues(views, RollupViewBuilder::tiers), directory);
         byte[] groups = directory.toByteArray();
         long spareBytes = out.spareBytes() - StoredPage.of(groups).length();
         maxBytes = Math.min(maxBytes, spareBytes);
@@ -128,7 +130,7 @@ final class RollupBuilder implements IndexPart.Builder {
     private void keep(List<RollupSection> sections) throws IOException {
         long maxPageBytes = Math.min(MAX_PAGE_BYTES, maxBytes - bytes(kept));
         Map<RollupSection, byte[]> pages = new HashMap<>(kept);
-        for (ViewBuilder view : views.values()) {
+        for (RollupViewBuilder view : views.values()) {
             pages.putAll(view.pages(sections, maxPageBytes));
         }
         for (RollupSection section : sections) {

@@ -25,12 +25,12 @@ import java.util.stream.IntStream;
 public final class RollupCalls {
     private static final RollupView REQUESTS = RollupView.OPERATIONS;
     private static final int REQUEST_DIMENSIONS =
-            REQUESTS.bit(Dimension.FULL_SERVICE)
-                    | REQUESTS.bit(Dimension.REQUEST_OUTCOME)
+            REQUESTS.bit(RollupDimension.FULL_SERVICE)
+                    | REQUESTS.bit(RollupDimension.REQUEST_OUTCOME)
                     | REQUESTS.weightBit;
 
-    private final Rollups rollups;
-    private final Directory directory;
+    private final RollupReader rollups;
+    private final RollupDirectory directory;
     private final TimeAxis range;
     private final List<RollupSection.OfCounts> sections;
 
@@ -55,8 +55,8 @@ public final class RollupCalls {
     }
 
     private RollupCalls(
-            Rollups rollups,
-            Directory directory,
+            RollupReader rollups,
+            RollupDirectory directory,
             TimeAxis range,
             List<RollupSection.OfCounts> sections) {
         this.rollups = rollups;
@@ -74,23 +74,29 @@ public final class RollupCalls {
      * @throws IOException if the file is missing or damaged
      */
     public static Optional<RollupCalls> plan(IndexFile file, TimeAxis range) throws IOException {
-        Rollups rollups = Rollups.ofMembers(file);
+        RollupReader rollups = RollupReader.ofMembers(file);
         if (!rollups.has(0)) {
             return Optional.empty();
         }
         RollupCalls calls =
                 new RollupCalls(rollups, rollups.directory(0), range, new ArrayList<>());
-        return calls.choose(RollupView.CALLS, 0, ~0, Precision.SKETCH)
+        return calls.choose(RollupView.CALLS, 0, ~0, DurationPrecision.SKETCH)
                         && calls.choose(
-                                REQUESTS, RollupView.ROOTS, REQUEST_DIMENSIONS, Precision.NONE)
+                                REQUESTS,
+                                RollupView.ROOTS,
+                                REQUEST_DIMENSIONS,
+                                DurationPrecision.NONE)
                         && calls.choose(
-                                REQUESTS, RollupView.REQUESTS, REQUEST_DIMENSIONS, Precision.NONE)
+                                REQUESTS,
+                                RollupView.REQUESTS,
+                                REQUEST_DIMENSIONS,
+                                DurationPrecision.NONE)
                 ? Optional.of(calls)
                 : Optional.empty();
     }
 
-    private boolean choose(RollupView view, int tier, int dimensions, Precision precision) {
-        Groups groups = directory.views().get(view);
+    private boolean choose(RollupView view, int tier, int dimensions, DurationPrecision precision) {
+        RollupGroups groups = directory.views().get(view);
         if (groups == null || (groups.dropped(tier) & dimensions) != 0) {
             return false;
         }
@@ -98,7 +104,7 @@ public final class RollupCalls {
             return true;
         }
         Optional<RollupSection.OfCounts> smallest =
-                Arrays.stream(Layer.values())
+                Arrays.stream(RollupLayer.values())
                         .filter(layer -> layer.precision.compareTo(precision) >= 0)
                         .filter(layer -> directory.timeline().fits(range, layer.cellNanos()))
                         .map(layer -> new RollupSection.OfCounts(view, tier, layer))
@@ -115,7 +121,7 @@ public final class RollupCalls {
 
     /** Returns the sampling weights of the block's spans, which a rollup may have rounded. */
     public Set<Double> weights() {
-        Groups groups = directory.views().get(REQUESTS);
+        RollupGroups groups = directory.views().get(REQUESTS);
         return IntStream.range(0, groups.start(REQUESTS.tiers()))
                 .mapToObj(groups::weight)
                 .collect(Collectors.toSet());
@@ -129,7 +135,7 @@ public final class RollupCalls {
      */
     public void read(Function<Group, Counts> receivers) throws IOException {
         for (RollupSection.OfCounts section : sections) {
-            Groups groups = directory.views().get(section.view());
+            RollupGroups groups = directory.views().get(section.view());
             PageInput in =
                     new PageInput(
                             rollups.file().page(rollups.sections(), rollups.page(0, section)));
@@ -167,25 +173,26 @@ public final class RollupCalls {
     /** Empty for spans that stand for no request. */
     private static Optional<Group> groupOf(RollupView view, Object[] values, double weight)
             throws IOException {
-        Function<Dimension, Object> value = dimension -> values[view.dimensions.indexOf(dimension)];
-        String service = (String) value.apply(Dimension.FULL_SERVICE);
+        Function<RollupDimension, Object> value =
+                dimension -> values[view.dimensions.indexOf(dimension)];
+        String service = (String) value.apply(RollupDimension.FULL_SERVICE);
         if (view == RollupView.CALLS) {
             return Optional.of(
                     new Group(
                             service,
-                            (String) value.apply(Dimension.PARENT_SERVICE),
-                            (String) value.apply(Dimension.CALL_TARGET),
-                            outcomeOf(value.apply(Dimension.CALL_OUTCOME)),
+                            (String) value.apply(RollupDimension.PARENT_SERVICE),
+                            (String) value.apply(RollupDimension.CALL_TARGET),
+                            outcomeOf(value.apply(RollupDimension.CALL_OUTCOME)),
                             weight));
         }
-        return value.apply(Dimension.REQUEST_OUTCOME).equals("")
+        return value.apply(RollupDimension.REQUEST_OUTCOME).equals("")
                 ? Optional.empty()
                 : Optional.of(
                         new Group(
                                 service,
                                 "",
                                 "",
-                                outcomeOf(value.apply(Dimension.REQUEST_OUTCOME)),
+                                outcomeOf(value.apply(RollupDimension.REQUEST_OUTCOME)),
                                 weight));
     }
 

@@ -15,7 +15,7 @@ import java.util.List;
  */
 public final class RollupPart implements IndexPart {
 
-    /** One {@link Directory} for each member; an empty page for a member without a rollup. */
+    /** One {@link RollupDirectory} for each member; an empty page for a member without a rollup. */
     static final String DIRECTORIES = "rollup.directories.3";
 
     /**
@@ -29,7 +29,7 @@ public final class RollupPart implements IndexPart {
 
     /** Whether a day file was written by {@link #mergeGroup}. */
     public static boolean isSummedIn(IndexFile file) {
-        return Sums.areIn(file);
+        return SummedRollups.areIn(file);
     }
 
     /**
@@ -39,7 +39,7 @@ public final class RollupPart implements IndexPart {
      * @throws IOException if the file is missing or damaged
      */
     public static boolean isWholeIn(IndexFile file) throws IOException {
-        return Sums.of(file).hasAllSections();
+        return SummedRollups.of(file).hasAllSections();
     }
 
     /** Returns the stored bytes by which a block's rollup exceeds its main size budget. */
@@ -75,8 +75,9 @@ public final class RollupPart implements IndexPart {
             List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
             throws IOException {
         long start = out.size();
-        List<Sums.Run> runs =
-                new SumsBuilder(blocks, Math.min(spareBytes, memoryBytes / 2), out::checkCancelled)
+        List<SummedRollups.Run> runs =
+                new SummedRollupsBuilder(
+                                blocks, Math.min(spareBytes, memoryBytes / 2), out::checkCancelled)
                         .write(out);
         long room = spareBytes - (out.size() - start);
         for (IndexFile block : blocks) {
@@ -90,7 +91,9 @@ public final class RollupPart implements IndexPart {
         for (IndexFile block : blocks) {
             out.page(DIRECTORIES, directory(block));
         }
-        out.headPage(Sums.PART, new Sums(runs, sections == RollupSection.ALL.size()).encode());
+        out.headPage(
+                SummedRollups.PART,
+                new SummedRollups(runs, sections == RollupSection.ALL.size()).encode());
     }
 
     private static byte[] directory(IndexFile block) throws IOException {

@@ -1,14 +1,14 @@
 package io.tempo.core.index.rollup;
 
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.rollup.RollupRead.Use;
+import io.tempo.core.index.rollup.RollupFunctionReader.Use;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.metrics.Aggregation;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.core.traceql.metrics.SeriesInput;
+import io.tempo.core.traceql.metrics.PreaggregatedInput;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.io.IOException;
@@ -23,15 +23,15 @@ import java.util.Optional;
 public final class RollupQuery {
 
     /** A batch takes no more rollups once it exceeds this size. */
-    private static final int BATCH_BYTES = Rollups.READ_BYTES;
+    private static final int BATCH_BYTES = RollupReader.READ_BYTES;
 
     private final MetricsPlan plan;
-    private final List<ViewQuery> functions;
+    private final List<RollupViewQuery> functions;
 
     /** Whether a block must be scanned if its rollup has too few exemplars. */
     private final boolean needsExemplars;
 
-    private RollupQuery(MetricsPlan plan, List<ViewQuery> functions, boolean needsExemplars) {
+    private RollupQuery(MetricsPlan plan, List<RollupViewQuery> functions, boolean needsExemplars) {
         this.plan = plan;
         this.functions = functions;
         this.needsExemplars = needsExemplars;
@@ -40,8 +40,9 @@ public final class RollupQuery {
     /** Plans a metrics query; empty if rollups cannot answer it. */
     public static Optional<RollupQuery> of(MetricsPlan plan) {
         List<Aggregation> all = plan.aggregations();
-        List<ViewQuery> functions = all.stream().flatMap(a -> ViewQuery.of(a).stream()).toList();
-        boolean needsExemplars = functions.stream().anyMatch(ViewQuery::hasExemplars);
+        List<RollupViewQuery> functions =
+                all.stream().flatMap(a -> RollupViewQuery.of(a).stream()).toList();
+        boolean needsExemplars = functions.stream().anyMatch(RollupViewQuery::hasExemplars);
         return all.isEmpty()
                         || functions.size() < all.size()
                         || plan.filters().stream().anyMatch(QueryPlan::seesRecords)
@@ -84,7 +85,7 @@ public final class RollupQuery {
         if (functions.stream().allMatch(f -> !f.hasExemplars() || f.exemplars().isAligned())) {
             planSums(file, left, withExemplars, batches);
         }
-        Rollups own = Rollups.ofMembers(file);
+        RollupReader own = RollupReader.ofMembers(file);
         own.prefetchDirectories(left);
         for (int m = left.nextSetBit(0); m >= 0; m = left.nextSetBit(m + 1)) {
             add(own, new Source(m, m, m + 1, withExemplars.get(m) ? Use.COUNTS : Use.ALL), batches);
@@ -101,14 +102,14 @@ public final class RollupQuery {
      */
     private void planSums(IndexFile file, BitSet left, BitSet withExemplars, List<Batch> batches)
             throws IOException {
-        Sums sums = Sums.of(file);
-        Rollups rollups = sums.rollups(file);
+        SummedRollups sums = SummedRollups.of(file);
+        RollupReader rollups = sums.rollups(file);
         BitSet asked = (BitSet) left.clone();
         for (int level = 0; level < sums.levels(); level++) {
             BitSet usable = sums.matching(level, run -> run.isWithin(left));
             left.andNot(add(rollups, sums, usable, Use.ALL, batches));
         }
-        if (functions.stream().anyMatch(ViewQuery::hasExemplars)) {
+        if (functions.stream().anyMatch(RollupViewQuery::hasExemplars)) {
             BitSet lacking = (BitSet) left.clone();
             for (int level = sums.levels() - 1; level >= 0; level--) {
                 BitSet usable =
@@ -122,12 +123,13 @@ public final class RollupQuery {
     /**
      * Adds each given sum that can answer the query to the batches, and returns the blocks covered.
      */
-    private BitSet add(Rollups rollups, Sums sums, BitSet numbers, Use use, List<Batch> batches)
+    private BitSet add(
+            RollupReader rollups, SummedRollups sums, BitSet numbers, Use use, List<Batch> batches)
             throws IOException {
         BitSet members = new BitSet();
         rollups.prefetchDirectories(numbers);
         for (int s = numbers.nextSetBit(0); s >= 0; s = numbers.nextSetBit(s + 1)) {
-            Sums.Run run = sums.runs().get(s);
+            SummedRollups.Run run = sums.runs().get(s);
             if (add(rollups, new Source(s, run.from(), run.to(), use), batches)) {
                 members.set(run.from(), run.to());
             }
@@ -139,8 +141,9 @@ public final class RollupQuery {
     private record Source(int number, int from, int to, Use use) {}
 
     /** Adds a rollup to the batches; false if it cannot answer. */
-    private boolean add(Rollups rollups, Source source, List<Batch> batches) throws IOException {
-        Optional<List<RollupRead>> readings = readings(rollups, source);
+    private boolean add(RollupReader rollups, Source source, List<Batch> batches)
+            throws IOException {
+        Optional<List<RollupFunctionReader>> readings = readings(rollups, source);
         if (readings.isPresent()) {
             if (batches.isEmpty()
                     || !batches.getLast().rollups.equals(rollups)
@@ -156,13 +159,14 @@ public final class RollupQuery {
      * Plans one read per function. Returns an empty list if the rollup has no spans in the time
      * range, and nothing if it cannot answer.
      */
-    private Optional<List<RollupRead>> readings(Rollups rollups, Source source) throws IOException {
+    private Optional<List<RollupFunctionReader>> readings(RollupReader rollups, Source source)
+            throws IOException {
         if (!rollups.has(source.number)) {
             return Optional.empty();
         }
-        Directory directory = rollups.directory(source.number);
+        RollupDirectory directory = rollups.directory(source.number);
         if (plan.extrapolates()
-                && directory.views().values().stream().noneMatch(Groups::hasWeights)
+                && directory.views().values().stream().noneMatch(RollupGroups::hasWeights)
                 && mayHaveThresholds(rollups.file(), source)) {
             return Optional.empty();
         }
@@ -170,9 +174,9 @@ public final class RollupQuery {
         if (!directory.timeline().overlaps(axis.startNanos(), axis.endNanos())) {
             return Optional.of(List.of());
         }
-        List<RollupRead> readings = new ArrayList<>();
-        for (ViewQuery function : functions) {
-            RollupRead.plan(function, axis, rollups, source.number, directory, source.use)
+        List<RollupFunctionReader> readings = new ArrayList<>();
+        for (RollupViewQuery function : functions) {
+            RollupFunctionReader.plan(function, axis, rollups, source.number, directory, source.use)
                     .filter(reading -> !needsExemplars || !reading.lacksExemplars())
                     .ifPresent(readings::add);
         }
@@ -199,18 +203,18 @@ public final class RollupQuery {
      * a query may plan thousands. Not thread-safe.
      */
     public final class Batch {
-        private final Rollups rollups;
+        private final RollupReader rollups;
         private final List<Source> sources = new ArrayList<>();
         private final BitSet needed = new BitSet();
         private long neededBytes;
 
-        private Batch(Rollups rollups) {
+        private Batch(RollupReader rollups) {
             this.rollups = rollups;
         }
 
-        private void add(Source source, List<RollupRead> readings) {
+        private void add(Source source, List<RollupFunctionReader> readings) {
             sources.add(source);
-            for (RollupRead reading : readings) {
+            for (RollupFunctionReader reading : readings) {
                 for (int page : reading.pages()) {
                     if (!needed.get(page)) {
                         neededBytes += rollups.file().pageBytes(rollups.sections(), page);
@@ -222,7 +226,7 @@ public final class RollupQuery {
 
         /** The estimated heap bytes that {@link #read} needs, excluding the result. */
         public long memoryBytes() {
-            return 2 * (neededBytes + Rollups.BYTES_WORTH_A_READ);
+            return 2 * (neededBytes + RollupReader.BYTES_WORTH_A_READ);
         }
 
         /**
@@ -237,20 +241,20 @@ public final class RollupQuery {
             sources.forEach(source -> numbers.set(source.number));
             rollups.prefetchDirectories(numbers);
             PartialSeries series = plan.empty();
-            List<SeriesInput> inputs = new ArrayList<>();
+            List<PreaggregatedInput> inputs = new ArrayList<>();
             for (int f = 0; f < functions.size(); f++) {
                 inputs.add(series.input(f, (int) Math.min(neededBytes, BATCH_BYTES)));
             }
             BitSet answered = new BitSet();
             for (Source source : sources) {
-                List<RollupRead> readings = readings(rollups, source).orElseThrow();
+                List<RollupFunctionReader> readings = readings(rollups, source).orElseThrow();
                 // Missing exemplars never justify scanning all blocks of a sum.
                 boolean takesAny =
                         !needsExemplars
                                 || source.use != Use.ALL
-                                || rollups.sections().equals(Sums.SECTIONS);
+                                || rollups.sections().equals(SummedRollups.SECTIONS);
                 boolean suffices = true;
-                for (RollupRead reading : readings) {
+                for (RollupFunctionReader reading : readings) {
                     suffices &= reading.chooseExemplars(pages) || takesAny;
                 }
                 for (int f = 0; suffices && f < readings.size(); f++) {
@@ -260,7 +264,7 @@ public final class RollupQuery {
                     answered.set(source.from, source.to);
                 }
             }
-            inputs.forEach(SeriesInput::finish);
+            inputs.forEach(PreaggregatedInput::finish);
             return new Answer(series, answered);
         }
     }

@@ -1,12 +1,12 @@
 package io.tempo.core.index.rollup;
 
-import static io.tempo.core.index.rollup.Layer.HALF_MINUTE_SKETCHES;
-import static io.tempo.core.index.rollup.Layer.HOUR_SKETCHES;
-import static io.tempo.core.index.rollup.Layer.SECOND_COUNTS;
-import static io.tempo.core.index.rollup.Layer.SECOND_SKETCHES;
-import static io.tempo.core.index.rollup.Layer.STEP_COUNTS;
-import static io.tempo.core.index.rollup.Layer.STEP_HISTOGRAMS;
-import static io.tempo.core.index.rollup.Layer.STEP_SKETCHES;
+import static io.tempo.core.index.rollup.RollupLayer.HALF_MINUTE_SKETCHES;
+import static io.tempo.core.index.rollup.RollupLayer.HOUR_SKETCHES;
+import static io.tempo.core.index.rollup.RollupLayer.SECOND_COUNTS;
+import static io.tempo.core.index.rollup.RollupLayer.SECOND_SKETCHES;
+import static io.tempo.core.index.rollup.RollupLayer.STEP_COUNTS;
+import static io.tempo.core.index.rollup.RollupLayer.STEP_HISTOGRAMS;
+import static io.tempo.core.index.rollup.RollupLayer.STEP_SKETCHES;
 import static io.tempo.core.index.rollup.RollupView.CALLS;
 import static io.tempo.core.index.rollup.RollupView.INNER;
 import static io.tempo.core.index.rollup.RollupView.LINKS;
@@ -27,12 +27,12 @@ sealed interface RollupSection {
     int tier();
 
     /** The length-prefixed {@link GroupCounts} of each group. */
-    record OfCounts(RollupView view, int tier, Layer layer) implements RollupSection {}
+    record OfCounts(RollupView view, int tier, RollupLayer layer) implements RollupSection {}
 
-    /** The {@link Candidate}s for exemplars. */
+    /** The {@link ExemplarCandidate}s for exemplars. */
     record OfExemplars(RollupView view, int tier) implements RollupSection {}
 
-    /** The {@link Totals} of each group and hour. */
+    /** The {@link DurationTotals} of each group and hour. */
     record OfTotals(RollupView view, int tier) implements RollupSection {}
 
     /** The sections for the first screens of the web UI and of Traces Drilldown. */
@@ -69,7 +69,7 @@ sealed interface RollupSection {
         add(all, OPERATIONS, INNER, STEP_COUNTS);
         all.add(new OfExemplars(OPERATIONS, REQUESTS));
         all.add(new OfExemplars(OPERATIONS, INNER));
-        for (Layer layer : List.of(HOUR_SKETCHES, STEP_HISTOGRAMS)) {
+        for (RollupLayer layer : List.of(HOUR_SKETCHES, STEP_HISTOGRAMS)) {
             add(all, OPERATIONS, REQUESTS, layer);
             add(all, OPERATIONS, INNER, layer);
         }
@@ -90,13 +90,14 @@ sealed interface RollupSection {
         add(all, OPERATIONS, ROOTS, HALF_MINUTE_SKETCHES);
         add(all, OPERATIONS, INNER, STEP_SKETCHES, HALF_MINUTE_SKETCHES, SECOND_SKETCHES);
         for (int tier = ROOTS; tier <= INNER; tier++) {
-            add(all, OPERATIONS, tier, Layer.HOUR_HISTOGRAMS);
+            add(all, OPERATIONS, tier, RollupLayer.HOUR_HISTOGRAMS);
         }
         return List.copyOf(all);
     }
 
-    private static void add(List<RollupSection> all, RollupView view, int tier, Layer... layers) {
-        for (Layer layer : layers) {
+    private static void add(
+            List<RollupSection> all, RollupView view, int tier, RollupLayer... layers) {
+        for (RollupLayer layer : layers) {
             all.add(new OfCounts(view, tier, layer));
         }
     }

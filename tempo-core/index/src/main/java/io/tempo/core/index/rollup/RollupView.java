@@ -1,14 +1,14 @@
 package io.tempo.core.index.rollup;
 
-import static io.tempo.core.index.rollup.Dimension.FULL_SERVICE;
-import static io.tempo.core.index.rollup.Dimension.KIND;
-import static io.tempo.core.index.rollup.Dimension.NAME;
-import static io.tempo.core.index.rollup.Dimension.OUTCOME;
-import static io.tempo.core.index.rollup.Dimension.ROOT;
-import static io.tempo.core.index.rollup.Dimension.SERVICE;
-import static io.tempo.core.index.rollup.Dimension.STATUS;
+import static io.tempo.core.index.rollup.RollupDimension.FULL_SERVICE;
+import static io.tempo.core.index.rollup.RollupDimension.KIND;
+import static io.tempo.core.index.rollup.RollupDimension.NAME;
+import static io.tempo.core.index.rollup.RollupDimension.OUTCOME;
+import static io.tempo.core.index.rollup.RollupDimension.ROOT;
+import static io.tempo.core.index.rollup.RollupDimension.SERVICE;
+import static io.tempo.core.index.rollup.RollupDimension.STATUS;
 
-import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.SpanKind;
@@ -30,8 +30,8 @@ enum RollupView {
             List.of(
                     SERVICE,
                     STATUS,
-                    Dimension.of(Dimension.Type.IN_TRACE, "status = error"),
-                    Dimension.of(Dimension.Type.TEXT, "trace:outcome")),
+                    RollupDimension.of(RollupDimension.Type.IN_TRACE, "status = error"),
+                    RollupDimension.of(RollupDimension.Type.TEXT, "trace:outcome")),
             "nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\""
                     + " && trace:rootService = \"\")"),
 
@@ -40,10 +40,10 @@ enum RollupView {
             Intrinsic.DURATION,
             List.of(
                     FULL_SERVICE,
-                    Dimension.PARENT_SERVICE,
-                    Dimension.CALL_OUTCOME,
-                    Dimension.CALL_TARGET),
-            Calls.CONDITION),
+                    RollupDimension.PARENT_SERVICE,
+                    RollupDimension.CALL_OUTCOME,
+                    RollupDimension.CALL_TARGET),
+            CallIntrinsics.CONDITION),
 
     /** Spans with links, for the service map. */
     LINKS(Intrinsic.DURATION, List.of(FULL_SERVICE), "link:spanID != nil"),
@@ -59,12 +59,12 @@ enum RollupView {
                     FULL_SERVICE,
                     STATUS,
                     OUTCOME,
-                    Dimension.REQUEST_OUTCOME,
+                    RollupDimension.REQUEST_OUTCOME,
                     KIND,
                     ROOT,
                     NAME,
-                    Dimension.OPERATION,
-                    Dimension.of(Dimension.Type.TEXT, "resource.service.version")));
+                    RollupDimension.OPERATION,
+                    RollupDimension.of(RollupDimension.Type.TEXT, "resource.service.version")));
 
     static final int ROOTS = 0;
     static final int REQUESTS = 1;
@@ -72,18 +72,19 @@ enum RollupView {
 
     final Intrinsic measure;
 
-    final List<Dimension> dimensions;
+    final List<RollupDimension> dimensions;
 
     final List<FieldExpression> conditions;
 
     /** The {@link #bit} of the weight, which queries test for every cell. */
     final int weightBit;
 
-    RollupView(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
+    RollupView(Intrinsic measure, List<RollupDimension> dimensions, String... conditions) {
         this.measure = measure;
-        this.dimensions = Stream.concat(dimensions.stream(), Stream.of(Dimension.WEIGHT)).toList();
-        this.conditions = Stream.of(conditions).map(Dimension::condition).toList();
-        this.weightBit = bit(Dimension.WEIGHT);
+        this.dimensions =
+                Stream.concat(dimensions.stream(), Stream.of(RollupDimension.WEIGHT)).toList();
+        this.conditions = Stream.of(conditions).map(RollupDimension::condition).toList();
+        this.weightBit = bit(RollupDimension.WEIGHT);
     }
 
     /** The number of tiers, which are sets of groups that are stored separately. */
@@ -110,7 +111,7 @@ enum RollupView {
     }
 
     /** Returns a dimension's bit in a mask of this view's dimensions. */
-    int bit(Dimension dimension) {
+    int bit(RollupDimension dimension) {
         return 1 << dimensions.indexOf(dimension);
     }
 }

@@ -31,9 +31,9 @@ final class TierBuilder {
     private final TierCounts counts;
 
     /** Exemplars and totals; null if the view has none, or they exceeded their memory limit. */
-    private Periods periods;
+    private PeriodAggregator periods;
 
-    TierBuilder(RollupView view, int maxGroups, TierCounts counts, Periods periods) {
+    TierBuilder(RollupView view, int maxGroups, TierCounts counts, PeriodAggregator periods) {
         this.view = view;
         this.maxGroups = maxGroups;
         this.counts = counts;
@@ -52,7 +52,7 @@ final class TierBuilder {
         return dropped;
     }
 
-    boolean has(Dimension dimension) {
+    boolean has(RollupDimension dimension) {
         return (dropped & view.bit(dimension)) == 0;
     }
 
@@ -79,7 +79,7 @@ final class TierBuilder {
     }
 
     /** Counts a span; returns its cell, or null if the tier keeps no exemplars. */
-    Periods.Cell add(int group, long startNanos, long durationNanos) throws IOException {
+    PeriodAggregator.Cell add(int group, long startNanos, long durationNanos) throws IOException {
         counts.add(group, startNanos, durationNanos);
         if (periods != null && periods.isFull()) {
             periods = null;
@@ -144,7 +144,7 @@ final class TierBuilder {
     }
 
     /** Drops a dimension, which merges and renumbers the groups. */
-    void drop(Dimension dimension) {
+    void drop(RollupDimension dimension) {
         List<List<Object>> before = groups;
         dropped |= view.bit(dimension);
         groups = new ArrayList<>();
@@ -158,7 +158,7 @@ final class TierBuilder {
         }
     }
 
-    /** As {@link Periods#fewerExemplars}; empty if the tier keeps no exemplars. */
+    /** As {@link PeriodAggregator#fewerExemplars}; empty if the tier keeps no exemplars. */
     Optional<byte[]> fewerExemplars(long maxBytes) {
         return periods == null ? Optional.empty() : periods.fewerExemplars(maxBytes);
     }
@@ -170,8 +170,8 @@ final class TierBuilder {
             long maxPageBytes,
             Map<RollupSection, byte[]> pages)
             throws IOException {
-        List<Layer> layers =
-                Arrays.stream(Layer.values())
+        List<RollupLayer> layers =
+                Arrays.stream(RollupLayer.values())
                         .filter(layer ->
                                 sections.contains(new RollupSection.OfCounts(view, tier, layer)))
                         .toList();

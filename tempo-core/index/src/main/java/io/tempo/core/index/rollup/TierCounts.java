@@ -13,7 +13,7 @@ import java.util.Map;
 /**
  * Counts the spans of one tier's groups within a memory limit. Spans are buffered, sorted, and
  * encoded as runs. They are kept in the finest layer until that grows too large, then in its
- * {@linkplain Layer#substitutes substitutes}. Not thread-safe.
+ * {@linkplain RollupLayer#substitutes substitutes}. Not thread-safe.
  */
 final class TierCounts {
 
@@ -28,15 +28,15 @@ final class TierCounts {
     private List<GroupCounts> buffers = new ArrayList<>();
     private long bufferedBytes;
     private boolean hasSpilled;
-    private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
+    private List<Runs> kept = List.of(new Runs(RollupLayer.SECOND_SKETCHES));
 
     /** The counts of one layer. Each group has a list of encoded runs, whose sum is its counts. */
     private final class Runs {
-        final Layer layer;
+        final RollupLayer layer;
         final List<List<byte[]>> byGroup = new ArrayList<>();
         long bytes;
 
-        Runs(Layer layer) {
+        Runs(RollupLayer layer) {
             this.layer = layer;
         }
 
@@ -47,7 +47,7 @@ final class TierCounts {
             return byGroup.get(group);
         }
 
-        void add(int group, GroupCounts sorted, Layer itsLayer) {
+        void add(int group, GroupCounts sorted, RollupLayer itsLayer) {
             byte[] run = coarsener.convert(sorted, itsLayer, layer).encode();
             of(group).add(run);
             bytes += run.length + RUN_BYTES;
@@ -66,7 +66,7 @@ final class TierCounts {
         }
 
         /** Converts these counts to a layer that this one covers, with one run for each group. */
-        Runs in(Layer other) throws IOException {
+        Runs in(RollupLayer other) throws IOException {
             Runs runs = new Runs(other);
             GroupCounts decoded = new GroupCounts();
             for (int group = 0; group < byGroup.size(); group++) {
@@ -96,7 +96,10 @@ final class TierCounts {
             buffers.set(group, new GroupCounts());
         }
         buffers.get(group)
-                .add((startNanos - 1) / Layer.SECOND_NANOS, Precision.bin(durationNanos), 1);
+                .add(
+                        (startNanos - 1) / RollupLayer.SECOND_NANOS,
+                        DurationPrecision.bin(durationNanos),
+                        1);
         bufferedBytes += SPAN_BYTES;
         if (bufferedBytes > maxBufferBytes) {
             spill();
@@ -130,7 +133,7 @@ final class TierCounts {
             if (buffer != null) {
                 buffer.sort();
                 for (Runs runs : kept) {
-                    runs.add(group, buffer, Layer.SECOND_SKETCHES);
+                    runs.add(group, buffer, RollupLayer.SECOND_SKETCHES);
                 }
             }
         }
@@ -154,7 +157,7 @@ final class TierCounts {
             fitting.add(merged);
             return;
         }
-        for (Layer substitute : runs.layer.substitutes()) {
+        for (RollupLayer substitute : runs.layer.substitutes()) {
             shrink(merged.in(substitute), fitting);
         }
     }
@@ -165,17 +168,17 @@ final class TierCounts {
      *
      * @param maxPageBytes larger pages are omitted
      */
-    Map<Layer, byte[]> pages(List<Layer> wanted, long maxPageBytes) throws IOException {
+    Map<RollupLayer, byte[]> pages(List<RollupLayer> wanted, long maxPageBytes) throws IOException {
         if (hasSpilled) {
             spill();
         } else if (bufferedBytes > 0) {
             buffers.forEach(GroupCounts::sort);
             bufferedBytes = 0;
         }
-        Map<Layer, byte[]> pages = new EnumMap<>(Layer.class);
+        Map<RollupLayer, byte[]> pages = new EnumMap<>(RollupLayer.class);
         GroupCounts decoded = new GroupCounts();
         for (Runs runs : kept) {
-            Map<Layer, PageOutput> open = new EnumMap<>(Layer.class);
+            Map<RollupLayer, PageOutput> open = new EnumMap<>(RollupLayer.class);
             wanted.stream()
                     .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
                     .forEach(layer -> open.put(layer, new PageOutput()));

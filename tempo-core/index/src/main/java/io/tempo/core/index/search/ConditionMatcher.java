@@ -45,12 +45,12 @@ final class ConditionMatcher {
             case IndexPredicate.AllOf all -> allOf(all.operands(), among);
             case IndexPredicate.AnyOf any -> anyOf(any.operands(), among);
             case IndexPredicate.Exists exists -> {
-                BitSet kept = RowGroups.without(among, summary.coverage().fields());
-                kept.or(RowGroups.both(among, presence(exists.field()).present()));
+                BitSet kept = RowGroupSets.without(among, summary.coverage().fields());
+                kept.or(RowGroupSets.both(among, presence(exists.field()).present()));
                 yield kept;
             }
             case IndexPredicate.HasThreshold _ ->
-                    RowGroups.without(among, presence(FieldNames.UNSAMPLED).present());
+                    RowGroupSets.without(among, presence(FieldNames.UNSAMPLED).present());
             case Comparison comparison -> compare(comparison, among);
             case IndexPredicate.HasValueHash valueHash ->
                     byValueHashes(hash(valueHash.value()), among, among);
@@ -62,7 +62,7 @@ final class ConditionMatcher {
     }
 
     private BitSet allOf(List<IndexPredicate> operands, BitSet among) throws IOException {
-        BitSet kept = RowGroups.copy(among);
+        BitSet kept = RowGroupSets.copy(among);
         for (IndexPredicate operand :
                 operands.stream().sorted(Comparator.comparing(each -> !isRare(each))).toList()) {
             kept = matching(operand, kept);
@@ -110,22 +110,22 @@ final class ConditionMatcher {
 
     private BitSet compare(Comparison comparison, BitSet among) throws IOException {
         FieldPresence field = presence(comparison.field());
-        BitSet present = RowGroups.both(among, field.present());
-        BitSet unlisted = RowGroups.both(present, field.unlisted());
-        BitSet unknown = RowGroups.without(among, summary.coverage().fields());
+        BitSet present = RowGroupSets.both(among, field.present());
+        BitSet unlisted = RowGroupSets.both(present, field.unlisted());
+        BitSet unknown = RowGroupSets.without(among, summary.coverage().fields());
 
-        BitSet kept = byValues(comparison, RowGroups.without(present, unlisted));
+        BitSet kept = byValues(comparison, RowGroupSets.without(present, unlisted));
         if (comparison.operator() == Operator.REGEX) {
-            kept.or(RowGroups.both(present, field.encoded()));
+            kept.or(RowGroupSets.both(present, field.encoded()));
         }
         BitSet hashed = hashed(comparison, among);
         kept.or(byValueHashes(hash(comparison.literal()), hashed, hashed));
         unlisted.andNot(hashed);
         kept.or(
                 comparison.text() != null
-                        ? RowGroups.both(unlisted, field.text())
+                        ? RowGroupSets.both(unlisted, field.text())
                         : byBounds(comparison, unlisted));
-        kept.or(RowGroups.without(unknown, hashed));
+        kept.or(RowGroupSets.without(unknown, hashed));
         return kept;
     }
 
@@ -135,8 +135,8 @@ final class ConditionMatcher {
             return new BitSet();
         }
         FieldPresence field = presence(comparison.field());
-        BitSet hashed = RowGroups.without(field.unlisted(), field.unhashed());
-        hashed.or(RowGroups.without(summary.coverage().values(), summary.coverage().fields()));
+        BitSet hashed = RowGroupSets.without(field.unlisted(), field.unhashed());
+        hashed.or(RowGroupSets.without(summary.coverage().values(), summary.coverage().fields()));
         hashed.and(among);
         return hashed;
     }
@@ -200,7 +200,7 @@ final class ConditionMatcher {
      * are not in {@code hashed}, about which the value index says nothing.
      */
     private BitSet byValueHashes(long hash, BitSet among, BitSet hashed) throws IOException {
-        BitSet kept = RowGroups.without(among, hashed);
+        BitSet kept = RowGroupSets.without(among, hashed);
         if (among.intersects(hashed)) {
             ValueHashSet.find(file, hash)
                     .forEach(valueHash -> kept.set(ValueIndex.rowGroupOf(valueHash)));
@@ -237,7 +237,7 @@ final class ConditionMatcher {
         return kept;
     }
 
-    private static boolean mayHold(Comparison comparison, Scalar value) {
+    private static boolean mayHold(Comparison comparison, ScalarValue value) {
         return switch (comparison.literal()) {
             case Static.StringValue _ ->
                     value.type() == ValueType.STRING

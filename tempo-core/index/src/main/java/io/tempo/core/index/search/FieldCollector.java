@@ -42,7 +42,7 @@ final class FieldCollector {
     private List<ValueHashFile.Run> runs;
     private ByteStrings strings;
     private OwnerStripes stripes;
-    private Set<Scalar> listed;
+    private Set<ScalarValue> listed;
     private long listedBytes;
     private boolean isListed;
     private boolean isHashed;
@@ -164,14 +164,14 @@ final class FieldCollector {
 
     private void list(byte type, long value) {
         int id = (int) value;
-        Scalar scalar =
+        ScalarValue scalar =
                 type == ValueType.STRING
-                        ? new Scalar(
+                        ? new ScalarValue(
                                 type,
                                 0,
                                 ByteString.copyFrom(
                                         strings.bytes(), strings.offset(id), strings.length(id)))
-                        : new Scalar(type, value, ByteString.EMPTY);
+                        : new ScalarValue(type, value, ByteString.EMPTY);
         if (listed.add(scalar)) {
             listedBytes += scalar.encodedBytes();
             isListed = listed.size() <= MAX_LISTED && listedBytes <= MAX_LISTED_BYTES;

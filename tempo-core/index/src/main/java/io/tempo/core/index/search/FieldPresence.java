@@ -27,11 +27,11 @@ record FieldPresence(
      * Adds the sets of another file, whose row groups are numbered from {@code firstRowGroup} here.
      */
     void addAll(FieldPresence other, int firstRowGroup) {
-        RowGroups.addAll(present, other.present, firstRowGroup);
-        RowGroups.addAll(unlisted, other.unlisted, firstRowGroup);
-        RowGroups.addAll(unhashed, other.unhashed, firstRowGroup);
-        RowGroups.addAll(text, other.text, firstRowGroup);
-        RowGroups.addAll(encoded, other.encoded, firstRowGroup);
+        RowGroupSets.addAll(present, other.present, firstRowGroup);
+        RowGroupSets.addAll(unlisted, other.unlisted, firstRowGroup);
+        RowGroupSets.addAll(unhashed, other.unhashed, firstRowGroup);
+        RowGroupSets.addAll(text, other.text, firstRowGroup);
+        RowGroupSets.addAll(encoded, other.encoded, firstRowGroup);
     }
 
     /**

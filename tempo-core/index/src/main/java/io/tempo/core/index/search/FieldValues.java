@@ -25,12 +25,12 @@ final class FieldValues {
         }
     }
 
-    private final Map<Scalar, BitSet> values = new HashMap<>();
+    private final Map<ScalarValue, BitSet> values = new HashMap<>();
     private final Map<Integer, Bounds> bounds = new TreeMap<>();
     private long valueBytes;
 
     /** Each listed value with the row groups that have it. Callers must not change the map. */
-    Map<Scalar, BitSet> values() {
+    Map<ScalarValue, BitSet> values() {
         return values;
     }
 
@@ -42,7 +42,7 @@ final class FieldValues {
         return bounds;
     }
 
-    void add(Scalar value, int rowGroup) {
+    void add(ScalarValue value, int rowGroup) {
         BitSet rowGroups = values.get(value);
         if (rowGroups == null) {
             rowGroups = new BitSet();
@@ -92,7 +92,7 @@ final class FieldValues {
     void write(PageOutput out) {
         // The values compress best if they are sorted and stored apart from their sets of row
         // groups.
-        Map<Scalar, BitSet> sorted = new TreeMap<>(values);
+        Map<ScalarValue, BitSet> sorted = new TreeMap<>(values);
         out.writeVarint(sorted.size());
         sorted.keySet().forEach(value -> value.write(out));
         sorted.values().forEach(out::writeBits);
@@ -106,12 +106,12 @@ final class FieldValues {
 
     static FieldValues read(PageInput in) throws IOException {
         FieldValues field = new FieldValues();
-        Scalar[] sorted = new Scalar[in.readCount()];
+        ScalarValue[] sorted = new ScalarValue[in.readCount()];
         for (int i = 0; i < sorted.length; i++) {
-            sorted[i] = Scalar.read(in);
+            sorted[i] = ScalarValue.read(in);
             field.valueBytes += sorted[i].encodedBytes();
         }
-        for (Scalar value : sorted) {
+        for (ScalarValue value : sorted) {
             field.values.put(value, in.readBits());
         }
         for (int count = in.readCount(); count > 0; count--) {

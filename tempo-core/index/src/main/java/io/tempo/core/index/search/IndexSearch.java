@@ -2,7 +2,7 @@ package io.tempo.core.index.search;
 
 import com.google.common.collect.Maps;
 
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TagNames;
@@ -53,7 +53,7 @@ public final class IndexSearch {
     public boolean mayHaveLogRecords() throws IOException {
         IndexPredicate named =
                 IndexPredicates.of(
-                        TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
+                        TraceQl.parseAndValidate("{ " + LogRecordSpans.CONDITION + " }"));
         return isIn(file) && !matching(allRowGroups(), Window.NONE, named).isEmpty();
     }
 
@@ -71,7 +71,7 @@ public final class IndexSearch {
     /** The given row groups that have data in a window, and where a condition may hold. */
     public BitSet matching(BitSet among, Window window, IndexPredicate condition)
             throws IOException {
-        BitSet kept = RowGroups.copy(among);
+        BitSet kept = RowGroupSets.copy(among);
         for (int g = among.nextSetBit(0); g >= 0; g = among.nextSetBit(g + 1)) {
             kept.set(g, endNanos(g, window) >= 0);
         }
@@ -87,7 +87,7 @@ public final class IndexSearch {
     public Map<Integer, Stripes> stripes(BitSet matching, IndexPredicate condition)
             throws IOException {
         ConditionMatcher matcher = new ConditionMatcher(file);
-        BitSet striped = RowGroups.both(matching, Summary.of(file).coverage().striped());
+        BitSet striped = RowGroupSets.both(matching, Summary.of(file).coverage().striped());
         Map<Integer, Stripes> found = new HashMap<>();
         for (int g = striped.nextSetBit(0); g >= 0; g = striped.nextSetBit(g + 1)) {
             int bits = matcher.stripes(condition, g);
@@ -131,7 +131,7 @@ public final class IndexSearch {
      */
     public BitSet withTagsWithin(BitSet among, Window window) throws IOException {
         List<RowGroupTimes> times = TimesPart.of(file);
-        BitSet kept = RowGroups.both(among, Summary.of(file).coverage().tags());
+        BitSet kept = RowGroupSets.both(among, Summary.of(file).coverage().tags());
         for (int g = kept.nextSetBit(0); g >= 0; g = kept.nextSetBit(g + 1)) {
             kept.set(g, times.get(g).isWithin(window.startNanos, window.endNanos));
         }
@@ -154,13 +154,13 @@ public final class IndexSearch {
                 }
             });
         }
-        return RowGroups.copy(rowGroups);
+        return RowGroupSets.copy(rowGroups);
     }
 
     /** The given row groups that may have a name which has not been collected. */
     public BitSet withOtherThan(BitSet among, TagNames names) throws IOException {
         Summary summary = Summary.of(file);
-        BitSet kept = RowGroups.without(among, summary.coverage().fields());
+        BitSet kept = RowGroupSets.without(among, summary.coverage().fields());
         for (AttributeScope scope : names.scopes()) {
             String prefix = FieldNames.prefix(scope);
             summary.fields()
@@ -182,7 +182,7 @@ public final class IndexSearch {
         }
         Summary summary = Summary.of(file);
         List<String> names = names(summary, values.field());
-        BitSet listed = RowGroups.copy(rowGroups);
+        BitSet listed = RowGroupSets.copy(rowGroups);
         names.forEach(name -> listed.andNot(summary.fields().get(name).presence().unlisted()));
         for (String name : listed.isEmpty() ? List.<String>of() : names) {
             summary.values(file, name)
@@ -199,14 +199,14 @@ public final class IndexSearch {
     /** The given row groups that may have a value which has not been collected. */
     public BitSet withOtherThan(BitSet among, TagValues values) throws IOException {
         if (needsScan(values)) {
-            return RowGroups.copy(among);
+            return RowGroupSets.copy(among);
         }
         Summary summary = Summary.of(file);
-        BitSet kept = RowGroups.without(among, summary.coverage().fields());
+        BitSet kept = RowGroupSets.without(among, summary.coverage().fields());
         for (String name : names(summary, values.field())) {
             FieldPresence field = summary.fields().get(name).presence();
             kept.or(field.unlisted());
-            if (RowGroups.without(among, kept).intersects(field.present())) {
+            if (RowGroupSets.without(among, kept).intersects(field.present())) {
                 summary.values(file, name)
                         .values()
                         .forEach((value, having) -> {
@@ -225,7 +225,7 @@ public final class IndexSearch {
      * better, because they list values for which the day file had no room.
      */
     public BitSet withLostValues(BitSet among, IndexPredicate condition) throws IOException {
-        LostValues lost = LostValues.of(file);
+        UnlistedValues lost = UnlistedValues.of(file);
         return switch (condition) {
             case IndexPredicate.AllOf all -> withLostValues(among, all.operands());
             case IndexPredicate.AnyOf any -> withLostValues(among, any.operands());
@@ -234,8 +234,8 @@ public final class IndexSearch {
                 Summary.Field field = summary.fields().get(one.field());
                 BitSet unhashed =
                         field == null
-                                ? RowGroups.without(among, summary.coverage().values())
-                                : RowGroups.both(among, field.presence().unhashed());
+                                ? RowGroupSets.without(among, summary.coverage().values())
+                                : RowGroupSets.both(among, field.presence().unhashed());
                 yield lost.among(unhashed, List.of(one.field()));
             }
             case IndexPredicate.Comparison one -> lost.among(among, List.of(one.field()));
@@ -258,12 +258,12 @@ public final class IndexSearch {
 
     /** The given row groups of a day file whose own indexes list more values of a tag. */
     public BitSet withLostValues(BitSet among, TagValues values) throws IOException {
-        return LostValues.of(file).among(among, names(Summary.of(file), values.field()));
+        return UnlistedValues.of(file).among(among, names(Summary.of(file), values.field()));
     }
 
     /** The given row groups of a day file whose own indexes list more names of tags. */
     public BitSet withLostNames(BitSet among) throws IOException {
-        return LostValues.of(file).among(among, List.of());
+        return UnlistedValues.of(file).among(among, List.of());
     }
 
     /** Whether spans have values of a tag that no summary lists, such as {@code span:outcome}. */

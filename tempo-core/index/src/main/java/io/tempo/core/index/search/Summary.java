@@ -15,7 +15,8 @@ import java.util.Map;
  * @param valueHashes the number of entries in the file's value index
  * @param fields by {@linkplain FieldNames name}
  */
-record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, long memoryBytes)
+record Summary(
+        IndexCompleteness coverage, long valueHashes, Map<String, Field> fields, long memoryBytes)
         implements Cacheable {
     static final String PART = "summary.1";
     static final String VALUES_PART = "values.1";
@@ -48,7 +49,7 @@ record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, l
 
     static Summary decode(ByteBuffer page, int rowGroups) throws IOException {
         PageInput in = new PageInput(page);
-        Coverage coverage = Coverage.read(in);
+        IndexCompleteness coverage = IndexCompleteness.read(in);
         long valueHashes = in.readVarint();
         Map<String, Field> fields = new HashMap<>();
         long bytes = FieldPresence.memoryBytes("", rowGroups);

@@ -35,7 +35,7 @@ final class SummaryBuilder {
     private final int rowGroups;
     private final long maxValueBytes;
     private final long maxMemoryBytes;
-    private final Coverage coverage = new Coverage();
+    private final IndexCompleteness coverage = new IndexCompleteness();
     private final Map<String, Field> fields = new HashMap<>();
     private boolean hasTooManyFields;
     private long fieldMemoryBytes;
@@ -63,7 +63,7 @@ final class SummaryBuilder {
     }
 
     /** The coverage that will be written with the summary. The caller fills it in. */
-    Coverage coverage() {
+    IndexCompleteness coverage() {
         return coverage;
     }
 
@@ -84,9 +84,9 @@ final class SummaryBuilder {
             fieldMemoryBytes += FieldPresence.memoryBytes(name, rowGroups);
         }
         field.presence.addAll(presence, firstRowGroup);
-        RowGroups.addAll(
+        RowGroupSets.addAll(
                 field.wasListed,
-                RowGroups.without(presence.present(), presence.unlisted()),
+                RowGroupSets.without(presence.present(), presence.unlisted()),
                 firstRowGroup);
         count(field, -1);
         field.values.addAll(values, firstRowGroup);
@@ -167,14 +167,14 @@ final class SummaryBuilder {
     }
 
     /** What this summary lacks of the summaries that were added to it. */
-    LostValues lostValues() {
+    UnlistedValues lostValues() {
         Map<String, BitSet> lost = new TreeMap<>();
         fields.forEach((name, field) -> {
             if (!field.listsValues && !field.wasListed.isEmpty()) {
                 lost.put(name, field.wasListed);
             }
         });
-        return new LostValues(hasTooManyFields, lost);
+        return new UnlistedValues(hasTooManyFields, lost);
     }
 
     private static boolean fit(List<byte[]> pages, long maxBytes) {

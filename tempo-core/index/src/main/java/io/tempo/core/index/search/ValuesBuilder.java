@@ -105,7 +105,7 @@ final class ValuesBuilder implements IndexPart.Builder {
         this.table = table;
         boolean isRegular = hasSpansEverywhere(table);
         isStriped = isRegular && table.spanCount() >= minStripedSpans;
-        Coverage coverage = summary.coverage();
+        IndexCompleteness coverage = summary.coverage();
         coverage.fields().set(rowGroup);
         coverage.tags().set(rowGroup, isRegular);
         coverage.striped().set(rowGroup, isStriped);
@@ -144,7 +144,7 @@ final class ValuesBuilder implements IndexPart.Builder {
 
     @Override
     public void endRowGroup(IndexWriter out) throws IOException {
-        Coverage coverage = summary.coverage();
+        IndexCompleteness coverage = summary.coverage();
 
         long share =
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());

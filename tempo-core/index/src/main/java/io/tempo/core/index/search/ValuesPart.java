@@ -41,7 +41,7 @@ public final class ValuesPart implements IndexPart {
         write(blocks, out, memoryBytes).write(out);
     }
 
-    private static LostValues write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+    private static UnlistedValues write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
         int rowGroups = blocks.stream().mapToInt(IndexFile::rowGroups).sum();
         // A day file needs no limit on the bytes of values, since those of each block are limited

@@ -25,9 +25,9 @@ final class WordMatcher {
     /** The given row groups that may have the words; a new set. */
     static BitSet matching(IndexFile file, SearchWords words, BitSet among) throws IOException {
         Summary summary = Summary.of(file);
-        BitSet listed = RowGroups.both(among, summary.coverage().fields());
+        BitSet listed = RowGroupSets.both(among, summary.coverage().fields());
         for (Summary.Field field : summary.fields().values()) {
-            listed.andNot(RowGroups.both(field.presence().unlisted(), field.presence().text()));
+            listed.andNot(RowGroupSets.both(field.presence().unlisted(), field.presence().text()));
             listed.andNot(field.presence().encoded());
         }
         int pages = file.pageCount(Summary.VALUES_PART);
@@ -35,7 +35,7 @@ final class WordMatcher {
                 IntStream.range(0, pages)
                         .mapToLong(page -> file.pageBytes(Summary.VALUES_PART, page))
                         .sum();
-        BitSet kept = RowGroups.copy(among);
+        BitSet kept = RowGroupSets.copy(among);
         if (listed.isEmpty() || bytes > MAX_BYTES) {
             return kept;
         }
@@ -55,7 +55,7 @@ final class WordMatcher {
         return kept;
     }
 
-    private static long in(Scalar value, SearchWords words) {
+    private static long in(ScalarValue value, SearchWords words) {
         return switch (value.type()) {
             case ValueType.STRING ->
                     words.inText(value.text().toByteArray(), 0, value.text().size());

@@ -132,7 +132,7 @@ final class RolledUpBlocks {
                 plan.aggregations().stream().allMatch(one -> one.exemplars().isAligned())
                         && !hasLongPeriods(file)
                         // A sum may have none for the part of a quarter in which the axis ends.
-                        && (!Sums.areIn(file)
+                        && (!SummedRollups.areIn(file)
                                 || (hasAllExemplars(file)
                                         && axis.endNanos() % ExemplarSlots.QUARTER_NANOS == 0));
         assertThat(text(plan, mixed, sameChoice))
@@ -145,7 +145,7 @@ final class RolledUpBlocks {
     static boolean hasLongPeriods(IndexFile file) throws IOException {
         for (int member = 0; member < file.members().size(); member++) {
             for (RollupSection section : RollupSection.ALL) {
-                int page = Rollups.ofMembers(file).page(member, section);
+                int page = RollupReader.ofMembers(file).page(member, section);
                 if (section instanceof RollupSection.OfExemplars
                         && page >= 0
                         && file.pageBytes(RollupPart.SECTIONS, page) > 0
@@ -159,7 +159,7 @@ final class RolledUpBlocks {
 
     /** A sum makes do with the exemplars that its members have. */
     private static boolean hasAllExemplars(IndexFile file) throws IOException {
-        Rollups rollups = Rollups.ofMembers(file);
+        RollupReader rollups = RollupReader.ofMembers(file);
         for (int member = 0; member < rollups.count(); member++) {
             for (int tier = 0; tier < RollupView.OPERATIONS.tiers(); tier++) {
                 var section = new RollupSection.OfExemplars(RollupView.OPERATIONS, tier);

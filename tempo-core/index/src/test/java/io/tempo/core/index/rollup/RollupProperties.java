@@ -66,7 +66,7 @@ class RollupProperties {
             blocks.add(spans(random, b / 4), 100 << 20, memory);
         }
         IndexFile group = blocks.group(pick(random, 0.6, 10.0, 10.0));
-        assertThat(Sums.of(group).runs()).isNotEmpty();
+        assertThat(SummedRollups.of(group).runs()).isNotEmpty();
         int answered = 0;
         for (int q = 0; q < QUERIES; q++) {
             BitSet live = new BitSet();

@@ -108,7 +108,7 @@ class RollupTest {
         BitSet asked = new BitSet();
         asked.set(0, 22);
 
-        assertThat(Sums.of(group).runs())
+        assertThat(SummedRollups.of(group).runs())
                 .filteredOn(run -> run.level() % 2 == 1)
                 .extracting(run -> run.to() - run.from())
                 .containsExactly(22, 16, 6, 4, 4, 4, 4, 4, 2);
@@ -168,7 +168,7 @@ class RollupTest {
         assertThat(RollupPart.isWholeIn(whole)).isTrue();
         assertThat(RollupPart.isWholeIn(cut)).isFalse();
         assertThat(cut.size()).isLessThan((long) (1.1 * share * stored));
-        assertThat(Sums.of(cut).runs()).isEqualTo(Sums.of(whole).runs());
+        assertThat(SummedRollups.of(cut).runs()).isEqualTo(SummedRollups.of(whole).runs());
     }
 
     @Test

@@ -48,7 +48,7 @@ final class KafkaConnection implements AutoCloseable {
 
         private final Producer<byte[], byte[]> producer;
         private final int batchBytes;
-        private final FirstRecords firstRecords = new FirstRecords();
+        private final FirstRecordGate firstRecords = new FirstRecordGate();
 
         /** Those that there were when their leaders were last asked. */
         private volatile int topicPartitions;
@@ -65,7 +65,7 @@ final class KafkaConnection implements AutoCloseable {
             return producer;
         }
 
-        FirstRecords firstRecords() {
+        FirstRecordGate firstRecords() {
             return firstRecords;
         }
 

@@ -33,7 +33,7 @@ import java.util.function.ToIntFunction;
  * of. A push returns when all in-sync replicas have all of its records.
  *
  * <p>A push that fails may have left some of its records in the log, so that the client's next try
- * doubles them; readers skip the second copy ({@link RepeatedRecords}). Whatever is not
+ * doubles them; readers skip the second copy ({@link DuplicateRecordDetector}). Whatever is not
  * acknowledged in {@code write_timeout} is given up and refused. Bytes on their way are bounded by
  * {@code producer_max_buffered_bytes}, and by a quarter of the heap; beyond that a push is refused
  * at once. While no broker has been reached, all are; the sink keeps trying by itself.
@@ -56,7 +56,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     private final KafkaConnection connection;
     private final long maxBufferedBytes;
     private final long answerMillis;
-    private final RecordPacking packing;
+    private final RecordSizeLimit packing;
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final ProduceMetrics metrics;
     private final RateLimitedLogger warnings = new RateLimitedLogger(KafkaSpanSink.class);
@@ -83,7 +83,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                 kafka.producerMaxBufferedBytes() == 0
                         ? heapShare
                         : Math.min(kafka.producerMaxBufferedBytes(), heapShare);
-        packing = new RecordPacking(RecordSizes.of(kafka).record(), System::nanoTime);
+        packing = new RecordSizeLimit(RecordSizes.of(kafka).record(), System::nanoTime);
         answerMillis = ProducerSettings.deliveryMillis(kafka) + ANSWER_GRACE_MILLIS;
         metrics = new ProduceMetrics(registry, bufferedBytes::get);
         connection = new KafkaConnection(clients, kafka, maxBufferedBytes);
@@ -144,7 +144,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             return new PushResult(
                     List.of(
                             new PushResult.Refusal(
-                                    SpanRecords.TOO_LARGE,
+                                    SpanRecordBuilder.TOO_LARGE,
                                     batch.spanCount(),
                                     "the request has %,d bytes when split by trace, but at most %,d are buffered for the span log"
                                             .formatted(bytes, maxBufferedBytes))));
@@ -153,7 +153,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             throw refused(Failure.BUFFER_FULL, "the rest of the buffer for the span log is reserved for spans");
         }
         reserve(bytes);
-        Delivery delivery = new Delivery(() -> bufferedBytes.addAndGet(-bytes));
+        PushDelivery delivery = new PushDelivery(() -> bufferedBytes.addAndGet(-bytes));
         long began = System.nanoTime();
         List<PushResult.Refusal> refusals = deliver(link, tenant, traces, delivery);
         metrics.written(System.nanoTime() - began);
@@ -165,7 +165,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     }
 
     private static long bytesOf(TraceGroups traces) {
-        return traces.totalEncodedSize() + (long) traces.count() * SpanRecords.ENTRY_OVERHEAD;
+        return traces.totalEncodedSize() + (long) traces.count() * SpanRecordBuilder.ENTRY_OVERHEAD;
     }
 
     /** Counts and logs the values that are cut because of a limit. */
@@ -195,11 +195,11 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
 
     /** Sends the traces until all are taken or refused for good; gives what was refused. */
     private List<PushResult.Refusal> deliver(
-            KafkaConnection.Link link, TenantId tenant, TraceGroups traces, Delivery delivery)
+            KafkaConnection.Link link, TenantId tenant, TraceGroups traces, PushDelivery delivery)
             throws IngestBackpressureException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(answerMillis);
-        SpanRecords records =
-                new SpanRecords(
+        SpanRecordBuilder records =
+                new SpanRecordBuilder(
                         traces,
                         RecordSizes.of(kafka).record(),
                         packing,
@@ -209,9 +209,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         try {
             attempt(delivery, () -> sendAll(link, tenant, traces, records));
             await(link, delivery, deadline);
-            List<Delivery.TooLarge> tooLarge = delivery.takeTooLarge();
+            List<PushDelivery.TooLarge> tooLarge = delivery.takeTooLarge();
             while (!tooLarge.isEmpty()) {
-                List<Delivery.TooLarge> again = tooLarge;
+                List<PushDelivery.TooLarge> again = tooLarge;
                 attempt(delivery, () -> again.forEach(records::splitUp));
                 await(link, delivery, deadline);
                 tooLarge = delivery.takeTooLarge();
@@ -222,7 +222,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         return records.refusals(kafka.topic());
     }
 
-    private static void attempt(Delivery delivery, Runnable sending) {
+    private static void attempt(PushDelivery delivery, Runnable sending) {
         try {
             sending.run();
         } catch (RuntimeException e) {
@@ -231,7 +231,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     }
 
     private void sendAll(
-            KafkaConnection.Link link, TenantId tenant, TraceGroups traces, SpanRecords records) {
+            KafkaConnection.Link link, TenantId tenant, TraceGroups traces, SpanRecordBuilder records) {
         TracePartitioner partitioner = new TracePartitioner(tenant);
         int[] shard = partitioner.shard(shardSizes.applyAsInt(tenant), connection.partitions(link));
         int[] start = new int[shard.length + 1];
@@ -250,14 +250,14 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             int partition,
             byte[] value,
             SpanLogEncoder.Parts parts,
-            Delivery delivery,
+            PushDelivery delivery,
             long deadlineNanos) {
         if (delivery.failure() != null || !awaitTurn(link, partition, delivery, deadlineNanos)) {
             return;
         }
         byte[] key = tenant.value().getBytes(StandardCharsets.UTF_8);
         int length = value.length;
-        List<Header> headers = List.of(RepeatedRecords.header(key, value));
+        List<Header> headers = List.of(DuplicateRecordDetector.header(key, value));
         delivery.sending();
         try {
             link.producer()
@@ -267,7 +267,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                                 link.firstRecords().answered(partition, failed == null);
                                 if (failed instanceof RecordTooLargeException) {
                                     delivery.tooLarge(
-                                            new Delivery.TooLarge(partition, parts, length));
+                                            new PushDelivery.TooLarge(partition, parts, length));
                                     return;
                                 }
                                 if (failed == null) {
@@ -285,7 +285,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
 
     /** Fails the delivery if it gets no turn. */
     private static boolean awaitTurn(
-            KafkaConnection.Link link, int partition, Delivery delivery, long deadlineNanos) {
+            KafkaConnection.Link link, int partition, PushDelivery delivery, long deadlineNanos) {
         try {
             if (link.firstRecords().awaitTurn(partition, deadlineNanos)) {
                 return true;
@@ -318,7 +318,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         return order;
     }
 
-    private void await(KafkaConnection.Link link, Delivery delivery, long deadlineNanos)
+    private void await(KafkaConnection.Link link, PushDelivery delivery, long deadlineNanos)
             throws IngestBackpressureException {
         boolean answered;
         try {

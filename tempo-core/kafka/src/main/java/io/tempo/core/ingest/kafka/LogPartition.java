@@ -122,7 +122,7 @@ public final class LogPartition {
             taken = queue.remove();
             queuedBytes -= bytes(taken);
         }
-        reached = LogPositions.after(taken);
+        reached = LogPositionCheck.after(taken);
         progress.read(taken.offset() + 1, taken.timestamp());
     }
 

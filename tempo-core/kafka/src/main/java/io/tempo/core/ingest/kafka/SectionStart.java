@@ -23,12 +23,12 @@ public record SectionStart(long offset, boolean aligned) {
      * @param unixMillis the oldest time that is wanted
      */
     public static SectionStart before(
-            LogTimes log, TopicPartition partition, SectionSize size, long unixMillis) {
+            LogOffsetLookup log, TopicPartition partition, SectionSize size, long unixMillis) {
         long first = log.begin(partition);
         // Before the lookup by time, so that no record that arrives meanwhile is skipped.
         long end = log.end(partition);
         long cycle = size.cycleOf(lookupMillis(size, unixMillis));
-        LogTimes.Found search = log.find(partition, size.startOf(cycle));
+        LogOffsetLookup.Found search = log.find(partition, size.startOf(cycle));
         for (int earlier = 1; search.failed(); earlier *= 2) {
             if (earlier > MOST_CYCLES_EARLIER) {
                 return new SectionStart(first, true);
@@ -60,7 +60,7 @@ public record SectionStart(long offset, boolean aligned) {
      * @param timestampMillis of the record
      */
     public static long cycle(
-            LogTimes log,
+            LogOffsetLookup log,
             TopicPartition partition,
             SectionSize size,
             long offset,

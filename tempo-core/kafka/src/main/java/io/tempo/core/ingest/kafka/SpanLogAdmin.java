@@ -5,7 +5,7 @@ import com.google.common.collect.Maps;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
-import io.tempo.core.ingest.kafka.client.LeaderCheck;
+import io.tempo.core.ingest.kafka.client.StaleLeaderCheck;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
@@ -60,10 +60,10 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     private final IngestConfig.Kafka kafka;
     private final KafkaClients clients;
-    private final BrokerContact contact;
+    private final BrokerConnectivity contact;
     private final TopicCheck check;
     private Admin admin;
-    private Optional<LeaderCheck> leaders = Optional.empty();
+    private Optional<StaleLeaderCheck> leaders = Optional.empty();
     private boolean closed;
     private volatile SpanLogTopic topic;
 
@@ -76,7 +76,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients, LongSupplier nanoTime) {
         this.kafka = kafka;
         this.clients = clients;
-        this.contact = new BrokerContact(String.join(",", kafka.address()), nanoTime);
+        this.contact = new BrokerConnectivity(String.join(",", kafka.address()), nanoTime);
         this.check = new TopicCheck(kafka, nanoTime);
     }
 
@@ -107,7 +107,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         return admin;
     }
 
-    private synchronized Optional<LeaderCheck> leaders() {
+    private synchronized Optional<StaleLeaderCheck> leaders() {
         if (leaders.isEmpty() && !closed) {
             leaders = clients.leaderCheck(KafkaClientSettings.admin(kafka, ANSWER));
         }
@@ -205,7 +205,7 @@ public final class SpanLogAdmin implements AutoCloseable {
             throws InterruptedException {
         Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked =
                 ask(partitions, OffsetSpec.latest());
-        Optional<LeaderCheck> leaders = leaders();
+        Optional<StaleLeaderCheck> leaders = leaders();
         Map<Integer, Integer> epochs =
                 leaders.isPresent()
                         ? leaders.get().epochs(kafka.topic(), partitions)
@@ -391,7 +391,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        leaders.ifPresent(LeaderCheck::close);
+        leaders.ifPresent(StaleLeaderCheck::close);
         if (admin != null) {
             admin.close(Duration.ZERO);
         }

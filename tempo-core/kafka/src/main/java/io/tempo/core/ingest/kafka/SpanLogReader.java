@@ -3,7 +3,7 @@ package io.tempo.core.ingest.kafka;
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
-import io.tempo.core.retry.Intervals;
+import io.tempo.core.retry.IntervalTimer;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CloseOptions.GroupMembershipOperation;
@@ -72,10 +72,10 @@ public final class SpanLogReader implements AutoCloseable {
     private final Clock clock;
     private final DamagedBatches damaged;
     private final PartitionAssignment assignment;
-    private final FetchFlow flow;
-    private final LogTimes times;
-    private final Map<LogPartition, LookBack> lookBacks = new HashMap<>();
-    private Optional<TakenOffsets> taken = Optional.empty();
+    private final FetchFlowControl flow;
+    private final LogOffsetLookup times;
+    private final Map<LogPartition, DeduplicationWarmUp> lookBacks = new HashMap<>();
+    private Optional<ConsumedOffsetCommitter> taken = Optional.empty();
 
     private Instant ownersAsked = Instant.EPOCH;
     private Set<Integer> ownerless = Set.of();
@@ -119,8 +119,8 @@ public final class SpanLogReader implements AutoCloseable {
         this.clock = clock;
         this.damaged = new DamagedBatches(kafka, clients, consumer, unreadable, clock);
         this.assignment = new PartitionAssignment(consumer, topic, this::commitTaken, this::forget);
-        this.flow = new FetchFlow(consumer, damaged);
-        this.times = LogTimes.of(kafka, clients, consumer);
+        this.flow = new FetchFlowControl(consumer, damaged);
+        this.times = LogOffsetLookup.of(kafka, clients, consumer);
         this.topicId = admin.topic();
     }
 
@@ -309,7 +309,7 @@ public final class SpanLogReader implements AutoCloseable {
      */
     public void lookForOwners(String group) throws InterruptedException {
         Instant now = clock.instant();
-        if (!Intervals.hasPassed(OWNERS_EVERY, ownersAsked, now)) {
+        if (!IntervalTimer.hasPassed(OWNERS_EVERY, ownersAsked, now)) {
             return;
         }
         ownersAsked = now;
@@ -355,7 +355,7 @@ public final class SpanLogReader implements AutoCloseable {
      * reading the partition. Queries Kafka.
      *
      * @param position with the leader epoch of the record before it, if that is known
-     * @return as {@link LogPositions#intactUpTo}
+     * @return as {@link LogPositionCheck#intactUpTo}
      */
     public OffsetAndMetadata intactUpTo(LogPartition partition, OffsetAndMetadata position) {
         TopicPartition name = partition.topicPartition();
@@ -366,13 +366,13 @@ public final class SpanLogReader implements AutoCloseable {
                 position.leaderEpoch().isPresent()
                         ? divergence(partition, position)
                         : Optional.empty();
-        return LogPositions.intactUpTo(position, divergence, end);
+        return LogPositionCheck.intactUpTo(position, divergence, end);
     }
 
     private Optional<OffsetAndMetadata> divergence(
             LogPartition partition, OffsetAndMetadata position) {
         try {
-            return LogPositions.divergence(consumer, partition.topicPartition(), position);
+            return LogPositionCheck.divergence(consumer, partition.topicPartition(), position);
         } finally {
             flow.empty(partition);
         }
@@ -383,9 +383,9 @@ public final class SpanLogReader implements AutoCloseable {
             OffsetOutOfRangeException failure, TopicPartition partition, Counter truncated) {
         long offset = failure.offsetOutOfRangePartitions().get(partition);
         OffsetAndMetadata intact =
-                LogPositions.intactUpTo(
+                LogPositionCheck.intactUpTo(
                         new OffsetAndMetadata(offset),
-                        LogPositions.divergence(failure, partition),
+                        LogPositionCheck.divergence(failure, partition),
                         times.end(partition));
         truncated.increment((double) (offset - intact.offset()));
     }
@@ -397,7 +397,7 @@ public final class SpanLogReader implements AutoCloseable {
     }
 
     /** To ask for offsets by time, as {@link SectionStart} does. */
-    public LogTimes times() {
+    public LogOffsetLookup times() {
         return times;
     }
 
@@ -409,7 +409,7 @@ public final class SpanLogReader implements AutoCloseable {
      * @param notBefore earlier offsets are of no interest
      * @throws RetriableException if the partition does not answer now
      */
-    public Optional<RepeatedRecords> lookBack(
+    public Optional<DuplicateRecordDetector> lookBack(
             LogPartition partition, ConsumerRecord<?, ?> first, long notBefore) {
         if (lookBacks.containsKey(partition) && !lookBacks.get(partition).endsAt(first)) {
             endLookBack(partition);
@@ -417,18 +417,18 @@ public final class SpanLogReader implements AutoCloseable {
         if (!lookBacks.containsKey(partition) && lookBacks.size() >= MAX_LOOK_BACKS) {
             return Optional.empty();
         }
-        LookBack lookBack =
+        DeduplicationWarmUp lookBack =
                 lookBacks.computeIfAbsent(
                         partition,
                         _ ->
-                                new LookBack(
+                                new DeduplicationWarmUp(
                                         times,
                                         partition.topicPartition(),
                                         first,
                                         notBefore,
                                         clock));
         try {
-            Optional<RepeatedRecords> result = lookBack.step();
+            Optional<DuplicateRecordDetector> result = lookBack.step();
             result.ifPresent(_ -> endLookBack(partition));
             return result;
         } catch (RetriableException e) {
@@ -439,14 +439,14 @@ public final class SpanLogReader implements AutoCloseable {
     }
 
     private void endLookBack(LogPartition partition) {
-        Optional.ofNullable(lookBacks.remove(partition)).ifPresent(LookBack::close);
+        Optional.ofNullable(lookBacks.remove(partition)).ifPresent(DeduplicationWarmUp::close);
     }
 
     // ---- commits ----
 
     /** Enables periodic commits of the consumed offsets. */
     public void commitTakenEvery(Duration interval) {
-        taken = Optional.of(new TakenOffsets(consumer, interval, clock));
+        taken = Optional.of(new ConsumedOffsetCommitter(consumer, interval, clock));
     }
 
     private void commitTaken(Collection<LogPartition> partitions) {
@@ -469,7 +469,7 @@ public final class SpanLogReader implements AutoCloseable {
      */
     public Instant keepCommitted(LogPartition partition, Instant lastCommit) {
         Instant now = clock.instant();
-        if (!Intervals.hasPassed(COMMIT_AGAIN, lastCommit, now)) {
+        if (!IntervalTimer.hasPassed(COMMIT_AGAIN, lastCommit, now)) {
             return lastCommit;
         }
         OffsetAndMetadata committed = committed(partition);

@@ -74,8 +74,8 @@ public record SpanLogStatus(
         }
 
         /** What a live-store has reported with the commit. */
-        public Optional<HeldOffset> held() {
-            return commit.flatMap(HeldOffset::of);
+        public Optional<OldestHeldOffset> held() {
+            return commit.flatMap(OldestHeldOffset::of);
         }
     }
 

@@ -99,7 +99,7 @@ public final class SpanLogSurvey {
     }
 
     /**
-     * As {@link LogPositions#intactUpTo}. Asks Kafka if the partition has had another leader since
+     * As {@link LogPositionCheck#intactUpTo}. Asks Kafka if the partition has had another leader since
      * the position was taken.
      *
      * @param partition from {@link #now}, with its end
@@ -108,7 +108,7 @@ public final class SpanLogSurvey {
     public OffsetAndMetadata intactUpTo(
             SpanLogStatus.Partition partition, OffsetAndMetadata position) throws IOException {
         Optional<OffsetAndMetadata> divergence = Optional.empty();
-        if (LogPositions.hasNewLeader(position, partition.leaderEpoch())) {
+        if (LogPositionCheck.hasNewLeader(position, partition.leaderEpoch())) {
             EpochQuestion question =
                     new EpochQuestion(partition.id(), partition.leaderEpoch().get(), position);
             try {
@@ -120,7 +120,7 @@ public final class SpanLogSurvey {
                         e);
             }
         }
-        return LogPositions.intactUpTo(position, divergence, partition.end().orElseThrow());
+        return LogPositionCheck.intactUpTo(position, divergence, partition.end().orElseThrow());
     }
 
     private Optional<OffsetAndMetadata> divergence(EpochQuestion question) {
@@ -132,7 +132,7 @@ public final class SpanLogSurvey {
             consumer.assign(List.of(name));
             // The consumer compares epochs only once it knows the leader.
             consumer.endOffsets(List.of(name));
-            return LogPositions.divergence(consumer, name, question.position);
+            return LogPositionCheck.divergence(consumer, name, question.position);
         } finally {
             consumer.close(CloseOptions.timeout(Duration.ZERO));
         }

@@ -6,11 +6,11 @@
  *
  * <ul>
  *   <li>Records: {@code SpanLogRecord}, with {@code SpanLogEncoder} and {@code SpanLogDecoder}.
- *   <li>Writing: {@code KafkaSpanSink}, with {@code KafkaConnection}, {@code SpanRecords} and
+ *   <li>Writing: {@code KafkaSpanSink}, with {@code KafkaConnection}, {@code SpanRecordBuilder} and
  *       {@code TracePartitioner}.
  *   <li>Reading: {@code SpanLogReader}, with {@code SpanLogThread}, {@code PartitionAssignment} and
  *       {@code DamagedBatches}.
- *   <li>Positions in a log that may have lost records: {@code LogPositions}.
+ *   <li>Positions in a log that may have lost records: {@code LogPositionCheck}.
  *   <li>Sections, which become blocks: {@code Section}, with {@code SectionCutter},
  *       {@code SectionCommit} and {@code PartitionCheckpoint}.
  *   <li>Who reads which partition: {@code PartitionOwners}, with {@code ConsumerGroups} and

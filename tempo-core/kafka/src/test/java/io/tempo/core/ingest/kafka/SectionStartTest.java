@@ -78,7 +78,7 @@ class SectionStartTest {
                     .isEqualTo(3);
 
             List<List<Entry>> later = List.of(Collections.nCopies(3, new Entry(T0 + 60_000, 10)));
-            LogTimes log = times(writingAfterALookup(consumer, later));
+            LogOffsetLookup log = times(writingAfterALookup(consumer, later));
             assertThat(SectionStart.before(log, partition, SIZE, T0 + 60_000).offset()).isEqualTo(5);
         }
     }
@@ -362,8 +362,8 @@ class SectionStartTest {
                         10));
     }
 
-    private static LogTimes times(Consumer<?, ?> consumer) {
-        return new LogTimes(consumer, SectionStartTest::consumer);
+    private static LogOffsetLookup times(Consumer<?, ?> consumer) {
+        return new LogOffsetLookup(consumer, SectionStartTest::consumer);
     }
 
     private static List<ConsumerRecord<byte[], byte[]>> read(

@@ -53,7 +53,7 @@ class SpanLogRecordProperties {
         List<ResourceSpans> sent = SpanLogRecordTest.spans(request);
         for (SpanLogEncoder.Parts oversized : encoder.takeOversized()) {
             assertThat(oversized.first().wireBytes())
-                    .isGreaterThan(maxRecordBytes - SpanRecords.ENTRY_OVERHEAD);
+                    .isGreaterThan(maxRecordBytes - SpanRecordBuilder.ENTRY_OVERHEAD);
             read.addAll(SpanLogRecordTest.spans(oversized.first()));
         }
         assertThat(GoldenTraces.counted(read)).isEqualTo(GoldenTraces.counted(sent));

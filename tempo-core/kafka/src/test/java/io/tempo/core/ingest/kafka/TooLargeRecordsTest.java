@@ -310,13 +310,13 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
     @Test
     void whatATopicTakesIsRememberedForSomeMinutes() {
         long[] now = {0};
-        RecordPacking packing = new RecordPacking(16_000_000, () -> now[0]);
+        RecordSizeLimit packing = new RecordSizeLimit(16_000_000, () -> now[0]);
         packing.refused(4_000_000);
         packing.refused(8_000_000);
         assertThat(packing.bytes()).isEqualTo(2_000_000);
-        now[0] = RecordPacking.REMEMBERED_NANOS - 1;
+        now[0] = RecordSizeLimit.REMEMBERED_NANOS - 1;
         assertThat(packing.bytes()).isEqualTo(2_000_000);
-        now[0] = RecordPacking.REMEMBERED_NANOS;
+        now[0] = RecordSizeLimit.REMEMBERED_NANOS;
         assertThat(packing.bytes()).isEqualTo(16_000_000);
         packing.refused(300);
         assertThat(packing.bytes()).isEqualTo(64 << 10);

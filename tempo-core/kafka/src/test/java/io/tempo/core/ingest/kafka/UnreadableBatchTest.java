@@ -87,7 +87,7 @@ class UnreadableBatchTest {
         // The client asks for a damaged batch until this time is up, twice.
         Map<String, Object> impatient = Map.of("default.api.timeout.ms", 300);
         try (Consumer<byte[], byte[]> consumer = consumer(impatient)) {
-            LogTimes times = new LogTimes(consumer, () -> consumer(Map.of()));
+            LogOffsetLookup times = new LogOffsetLookup(consumer, () -> consumer(Map.of()));
             assertThat(SectionStart.cycle(times, partition, size, 0, T0))
                     .isEqualTo(size.cycleOf(T0));
             assertThat(SectionStart.before(times, partition, size, T0 + 25_000))

@@ -36,7 +36,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     /**
      * A client that closes the channels with itself.
      *
-     * @param patience {@link io.tempo.core.peers.PeerTimes#patience}
+     * @param patience {@link io.tempo.core.peers.PeerTimings#patience}
      * @param pushSpacing how long spans may wait for others to share a call with
      */
     public PeerClient(GrpcChannels channels, Duration patience, Duration pushSpacing) {

@@ -20,12 +20,12 @@ final class PeerPushes {
 
     private final PeerLink link;
     private final Member member;
-    private final PushBatches batches;
+    private final PushBatcher batches;
 
     PeerPushes(PeerLink link, Duration spacing) {
         this.link = link;
         this.member = link.member();
-        this.batches = new PushBatches(spacing, this::send);
+        this.batches = new PushBatcher(spacing, this::send);
     }
 
     CompletableFuture<PushOutcome> push(PushRequest request) {
@@ -38,7 +38,7 @@ final class PeerPushes {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback completes the parts' futures.
-    private void send(List<PushBatches.Part> parts) {
+    private void send(List<PushBatcher.Part> parts) {
         PushPartsRequest.Builder request =
                 PushPartsRequest.newBuilder().setIncarnation(member.id().toString());
         if (link.isVerified()) {
@@ -49,7 +49,7 @@ final class PeerPushes {
                 .thenAccept(reply -> {
                     link.answered(reply.getIncarnation());
                     for (int i = 0; i < parts.size(); i++) {
-                        PushOutcome outcome = PushCodec.decode(member, reply.getReplies(i));
+                        PushOutcome outcome = PushOutcomeCodec.decode(member, reply.getReplies(i));
                         parts.get(i).outcome().complete(outcome);
                     }
                 })

@@ -11,7 +11,7 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
-import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerLifecycle;
 import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peerspb.Incarnation;
 import io.tempo.core.peerspb.PeersGrpc;
@@ -21,8 +21,8 @@ import io.tempo.core.peerspb.PushPartsRequest;
 import io.tempo.core.peerspb.PushReply;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.OwnLengthLimit;
+import io.tempo.core.server.RequestLengthOverride;
+import io.tempo.core.server.RoutePermission;
 import io.tempo.core.storage.Concurrently;
 
 import org.slf4j.Logger;
@@ -41,7 +41,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    private final Peer peer;
+    private final PeerLifecycle peer;
     private final MemoryAccount bodies;
     private final Duration patience;
 
@@ -49,9 +49,9 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
      * A server for an instance.
      *
      * @param bodies memory for the spans of requests that are being stored
-     * @param patience {@link io.tempo.core.peers.PeerTimes#patience}
+     * @param patience {@link io.tempo.core.peers.PeerTimings#patience}
      */
-    public PeerServer(Peer peer, MemoryAccount bodies, Duration patience) {
+    public PeerServer(PeerLifecycle peer, MemoryAccount bodies, Duration patience) {
         this.patience = patience;
         this.peer = peer;
         this.bodies = bodies;
@@ -71,8 +71,8 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                             ctx.setShouldReportUnloggedExceptions(false);
                             return next.serve(ctx, request);
                         }),
-                OwnLengthLimit::new,
-                Access.INTERNAL);
+                RequestLengthOverride::new,
+                RoutePermission.INTERNAL);
     }
 
     @Override
@@ -92,7 +92,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                 replies.length,
                 i ->
                         replies[i] =
-                                PushCodec.encode(
+                                PushOutcomeCodec.encode(
                                         late
                                                 ? refusal(
                                                         "the forwarded spans reached this replica"

@@ -11,18 +11,18 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
-import io.tempo.core.config.Limits;
+import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.UserOverridesConfig;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.stored.OverridesStore.Stored;
-import io.tempo.core.server.Access;
-import io.tempo.core.server.PlainText;
+import io.tempo.core.server.PlainTextResponses;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
-import io.tempo.core.server.UrlParameters;
+import io.tempo.core.server.RoutePermission;
+import io.tempo.core.server.UrlParameterCheck;
 import io.tempo.core.storage.PreconditionFailedException;
 
 import org.slf4j.Logger;
@@ -48,7 +48,7 @@ public final class OverridesApi {
 
     private final StoredOverrides overrides;
     private final boolean checkConflicts;
-    private final Consumer<Limits> check;
+    private final Consumer<OverrideLimits> check;
 
     /**
      * Creates the API without registering its routes.
@@ -57,7 +57,9 @@ public final class OverridesApi {
      *     IllegalArgumentException} if a component cannot use them
      */
     public OverridesApi(
-            StoredOverrides overrides, UserOverridesConfig.Api config, Consumer<Limits> check) {
+            StoredOverrides overrides,
+            UserOverridesConfig.Api config,
+            Consumer<OverrideLimits> check) {
         this.overrides = overrides;
         this.checkConflicts = config.checkForConflictingRuntimeOverrides();
         this.check = check;
@@ -75,22 +77,27 @@ public final class OverridesApi {
      */
     public void register(ServerBuilder http, String prefix) {
         String path = prefix + "/api/overrides";
-        UrlParameters reading =
-                new UrlParameters(List.of("scope"), "the response always has all limits");
-        UrlParameters writing =
-                new UrlParameters(
+        UrlParameterCheck reading =
+                new UrlParameterCheck(List.of("scope"), "the response always has all limits");
+        UrlParameterCheck writing =
+                new UrlParameterCheck(
                         List.of(SKIP_CHECK),
                         "limits belong in the JSON body of a POST or PATCH, and the ETag in the"
                                 + " header If-Match");
         http.route()
                 .get(path)
-                .build(service(Access.READ, reading, (ctx, tenant, _) -> get(ctx, tenant)));
-        http.route().post(path).build(service(Access.ADMIN, writing, this::replace));
-        http.route().delete(path).build(service(Access.ADMIN, writing, this::replace));
-        http.route().patch(path).build(service(Access.ADMIN, writing, this::patch));
+                .build(
+                        service(
+                                RoutePermission.READ,
+                                reading,
+                                (ctx, tenant, _) -> get(ctx, tenant)));
+        http.route().post(path).build(service(RoutePermission.ADMIN, writing, this::replace));
+        http.route().delete(path).build(service(RoutePermission.ADMIN, writing, this::replace));
+        http.route().patch(path).build(service(RoutePermission.ADMIN, writing, this::patch));
     }
 
-    private static HttpService service(Access access, UrlParameters parameters, Endpoint endpoint) {
+    private static HttpService service(
+            RoutePermission access, UrlParameterCheck parameters, Endpoint endpoint) {
         HttpService service =
                 (ctx, request) ->
                         HttpResponse.of(
@@ -106,14 +113,14 @@ public final class OverridesApi {
         try {
             return endpoint.serve(ctx, Requester.of(ctx).tenant(), body.array());
         } catch (RequestException e) {
-            return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+            return PlainTextResponses.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
-            return PlainText.line(HttpStatus.BAD_REQUEST, e.getMessage());
+            return PlainTextResponses.line(HttpStatus.BAD_REQUEST, e.getMessage());
         } catch (PreconditionFailedException e) {
             return changedMeanwhile();
         } catch (IOException e) {
             LOG.warn("{} {} failed: {}", ctx.method(), ctx.path(), e.getMessage());
-            return PlainText.line(HttpStatus.SERVICE_UNAVAILABLE, e.getMessage());
+            return PlainTextResponses.line(HttpStatus.SERVICE_UNAVAILABLE, e.getMessage());
         }
     }
 
@@ -143,7 +150,7 @@ public final class OverridesApi {
             throws IOException {
         String expected = ctx.request().headers().get(HttpHeaderNames.IF_MATCH, "");
         if (expected.isEmpty()) {
-            return PlainText.line(
+            return PlainTextResponses.line(
                     HttpStatus.PRECONDITION_REQUIRED,
                     "the header If-Match is required: the ETag of the current overrides, or 0 to"
                             + " create them");
@@ -191,7 +198,7 @@ public final class OverridesApi {
     private String write(
             ServiceRequestContext ctx, TenantId tenant, Stored before, UserLimits limits)
             throws IOException {
-        check.accept(Limits.of(limits.over(Section.defaults(Schema.LIMITS))));
+        check.accept(OverrideLimits.of(limits.over(Section.defaults(Schema.LIMITS))));
         boolean skipsCheck = skipsCheck(ctx);
         if (before.content().isEmpty()) {
             checkNew(tenant, checkConflicts && !skipsCheck);
@@ -230,13 +237,13 @@ public final class OverridesApi {
     }
 
     private static HttpResponse changedMeanwhile() {
-        return PlainText.line(
+        return PlainTextResponses.line(
                 HttpStatus.PRECONDITION_FAILED,
                 "the stored overrides have changed: read them again and use their ETag");
     }
 
     private static HttpResponse damaged(Stored stored, IllegalArgumentException problem) {
-        return PlainText.line(
+        return PlainTextResponses.line(
                 HttpStatus.INTERNAL_SERVER_ERROR,
                 "the stored overrides are invalid; replace or delete them with If-Match: %s\n%s"
                         .formatted(stored.etag(), problem.getMessage()));

@@ -134,6 +134,6 @@ final class AssembledTraces {
     }
 
     RowSource rows(BlockSchema schema) {
-        return new ColumnRows(traces, schema);
+        return new InMemoryRowSource(traces, schema);
     }
 }

@@ -7,8 +7,8 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.RowGroupNames;
-import io.tempo.core.parquet.RowMerge;
+import io.tempo.core.block.RowGroupNameCounter;
+import io.tempo.core.parquet.RowMerger;
 import io.tempo.core.parquet.RowOrder;
 import io.tempo.core.parquet.RowSource;
 
@@ -61,7 +61,7 @@ public final class BlockMerger {
     private final Output output;
     private final LongUnaryOperator memory;
     private final BlockSchema schema;
-    private final RowMerge rows;
+    private final RowMerger rows;
     private BlockWriter block;
     private long joinedTraces;
     private long droppedTraces;
@@ -82,7 +82,9 @@ public final class BlockMerger {
         this.output = requireNonNull(output, "output");
         this.memory = memory;
         this.schema = BlockSchema.of(spec.version(), spec.dedicatedColumns());
-        this.rows = new RowMerge(schema.parquet(), schema.options(), JoinedRows.joining(schema));
+        this.rows =
+                new RowMerger(
+                        schema.parquet(), schema.options(), JoinedTraceColumns.joining(schema));
     }
 
     /**
@@ -114,7 +116,7 @@ public final class BlockMerger {
     /** As {@link #merge}, but drops unknown columns, so the result must not replace its inputs. */
     public Merged mergeKnownColumns(List<BlockReader> inputs) throws IOException {
         List<MergeInput> open = new ArrayList<>();
-        RowGroupNames.OfMerge names = new RowGroupNames.OfMerge();
+        RowGroupNameCounter.OfMerge names = new RowGroupNameCounter.OfMerge();
         for (BlockReader input : inputs) {
             open.add(new MergeInput(input, spec, schema, filter, names));
         }
@@ -191,7 +193,7 @@ public final class BlockMerger {
         }
         try {
             write(plan, sources);
-        } catch (RowMerge.SourceException e) {
+        } catch (RowMerger.SourceException e) {
             throw plan.ranges.get(e.source()).input.damaged(e.getCause());
         }
     }

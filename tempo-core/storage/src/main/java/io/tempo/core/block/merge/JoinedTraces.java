@@ -7,7 +7,7 @@ import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.LeafData;
-import io.tempo.core.parquet.RowMerge;
+import io.tempo.core.parquet.RowMerger;
 import io.tempo.core.parquet.RowSource;
 
 import java.io.IOException;
@@ -68,7 +68,7 @@ final class JoinedTraces {
      * Reads the necessary columns of the fragments.
      *
      * @param sources one for each range of the plan
-     * @throws RowMerge.SourceException if one of them cannot be read
+     * @throws RowMerger.SourceException if one of them cannot be read
      */
     static JoinedTraces read(BlockSchema schema, MergePlan plan, List<RowSource> sources)
             throws IOException {
@@ -79,7 +79,7 @@ final class JoinedTraces {
                 try {
                     joined.read(sources.get(s), bySource[s]);
                 } catch (IOException e) {
-                    throw new RowMerge.SourceException(s, e);
+                    throw new RowMerger.SourceException(s, e);
                 }
             }
         }
@@ -273,20 +273,20 @@ final class JoinedTraces {
     }
 
     /**
-     * The recomputed columns, as rows for {@link RowMerge}.
+     * The recomputed columns, as rows for {@link RowMerger}.
      *
      * @param without positions in the plan of traces to leave out
      */
     RowSource rows(BitSet without) {
         int[] wanted = Arrays.stream(traces).filter(t -> !without.get(t)).toArray();
-        JoinedRows rows = new JoinedRows(schema, wanted.length);
+        JoinedTraceColumns rows = new JoinedTraceColumns(schema, wanted.length);
         summaries(wanted, rows);
         services(wanted, rows);
         tree(wanted, rows);
         return rows;
     }
 
-    private void summaries(int[] wanted, JoinedRows rows) {
+    private void summaries(int[] wanted, JoinedTraceColumns rows) {
         long[] start = new long[wanted.length];
         long[] end = new long[wanted.length];
         long[] duration = new long[wanted.length];
@@ -322,7 +322,7 @@ final class JoinedTraces {
         rows.once(schema.rootSpanName, rootName);
     }
 
-    private void services(int[] wanted, JoinedRows rows) {
+    private void services(int[] wanted, JoinedTraceColumns rows) {
         List<byte[]> names = new ArrayList<>();
         List<int[]> counts = new ArrayList<>();
         int[] count = new int[wanted.length];
@@ -348,7 +348,7 @@ final class JoinedTraces {
                 counts.stream().mapToLong(c -> c[1]).toArray());
     }
 
-    private void tree(int[] wanted, JoinedRows rows) {
+    private void tree(int[] wanted, JoinedTraceColumns rows) {
         int[] start = new int[wanted.length + 1];
         for (int i = 0; i < wanted.length; i++) {
             start[i + 1] = Math.addExact(start[i], spans(wanted[i]));

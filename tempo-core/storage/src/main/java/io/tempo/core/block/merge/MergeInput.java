@@ -4,16 +4,16 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.RowGroupNames;
-import io.tempo.core.block.RowGroupWeight;
+import io.tempo.core.block.RowGroupNameCounter;
+import io.tempo.core.block.RowGroupSizeEstimate;
 import io.tempo.core.block.RowRange;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.parquet.FileRows;
+import io.tempo.core.parquet.FileRowSource;
 import io.tempo.core.parquet.LeafData;
-import io.tempo.core.parquet.RowBytes;
 import io.tempo.core.parquet.RowGroupCopier;
-import io.tempo.core.parquet.RowMerge;
+import io.tempo.core.parquet.RowMerger;
+import io.tempo.core.parquet.RowSizeEstimator;
 import io.tempo.core.parquet.RowSource;
 
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class MergeInput {
     private final BlockSchema merged;
     private final DropFilter filter;
     private final long rowGroupBytes;
-    private final RowGroupNames.OfMerge names;
+    private final RowGroupNameCounter.OfMerge names;
     private final boolean hasSameColumns;
     private final RowGroupCopier copier;
 
@@ -45,10 +45,10 @@ final class MergeInput {
     private int at;
     private long[] ids;
     private int[] spans;
-    private RowGroupWeight weight;
+    private RowGroupSizeEstimate weight;
 
     /** Null if the row group is small. */
-    private RowBytes measured;
+    private RowSizeEstimator measured;
 
     /** Traces that the filter drops, as far as this block has them; null if all stay. */
     private BitSet dropped;
@@ -67,7 +67,7 @@ final class MergeInput {
             BlockSpec spec,
             BlockSchema merged,
             DropFilter filter,
-            RowGroupNames.OfMerge names) {
+            RowGroupNameCounter.OfMerge names) {
         this.reader = reader;
         this.merged = merged;
         this.filter = filter;
@@ -116,10 +116,12 @@ final class MergeInput {
             }
         }
         spans = spans(range);
-        weight = RowGroupWeight.of(range, spans, !hasSameColumns, rowGroupBytes * names.add(range));
+        weight =
+                RowGroupSizeEstimate.of(
+                        range, spans, !hasSameColumns, rowGroupBytes * names.add(range));
         measured =
                 weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
-                        ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)
+                        ? RowSizeEstimator.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)
                         : null;
         if (filter instanceof SpanDropFilter ofSpans) {
             TraceTable table = reader.table(rowGroup);
@@ -197,7 +199,7 @@ final class MergeInput {
     void copyRowGroup(BlockWriter block) throws IOException {
         try {
             block.addRowGroup(out -> copier.copy(rowGroup, out), ids, rows);
-        } catch (RowMerge.SourceException e) {
+        } catch (RowMerger.SourceException e) {
             throw damaged(e.getCause());
         }
         at = rows;
@@ -272,7 +274,7 @@ final class MergeInput {
      */
     RowSource rows(int group, int from, int to, long readAheadBytes) throws IOException {
         if (hasSameColumns) {
-            return new FileRows(
+            return new FileRowSource(
                     reader.range(group, from, to).file, group, from, to, readAheadBytes);
         }
         try {
@@ -282,7 +284,7 @@ final class MergeInput {
                         "%s: row group %d has traces without a span"
                                 .formatted(reader.meta().blockId(), group));
             }
-            return new ColumnRows(traces, merged);
+            return new InMemoryRowSource(traces, merged);
         } catch (IOException e) {
             throw damaged(e);
         }

@@ -3,7 +3,7 @@ package io.tempo.core.block.merge;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.RowRange;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.parquet.RowBytes;
+import io.tempo.core.parquet.RowSizeEstimator;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -72,7 +72,8 @@ public record OversizedTrace(TraceId id, long bytes, List<UUID> blocks) {
             BlockReader input, int group, long leastBytes, Map<TraceId, List<Part>> parts)
             throws IOException {
         RowRange range = input.range(group, 0, input.rows(group));
-        RowBytes bytes = RowBytes.of(range.file, group, MergeInput.spans(range), leastBytes);
+        RowSizeEstimator bytes =
+                RowSizeEstimator.of(range.file, group, MergeInput.spans(range), leastBytes);
         long[] ids = null;
         for (int row = 0; row < range.rows(); row++) {
             if (bytes.atMost(row) > leastBytes) {

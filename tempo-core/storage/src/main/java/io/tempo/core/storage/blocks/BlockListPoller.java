@@ -7,7 +7,7 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -56,7 +56,7 @@ public final class BlockListPoller implements AutoCloseable {
     private final Predicate<TenantId> buildsIndex;
     private final Clock clock;
     private final PollMetrics metrics;
-    private final TenantPoll tenantPoll;
+    private final TenantBlockPoller tenantPoll;
     private final PeriodicTask task;
     private PollAges ages;
     private volatile boolean polledOnce;
@@ -72,7 +72,7 @@ public final class BlockListPoller implements AutoCloseable {
     private final Map<TenantId, String> denied = new ConcurrentHashMap<>();
 
     /** Of polls that succeed as a whole; a failure is a tenant or a block that they left out. */
-    private final Outcomes completeness;
+    private final OutcomeCounter completeness;
     /** Since the last poll that did not fail. */
     private volatile int failures;
 
@@ -95,8 +95,8 @@ public final class BlockListPoller implements AutoCloseable {
         this.buildsIndex = buildsIndex;
         this.clock = clock;
         this.metrics = new PollMetrics(registry, clock);
-        this.tenantPoll = new TenantPoll(store, list, settings, clock, metrics);
-        this.completeness = Outcomes.addTask("blocklist-tenants", registry);
+        this.tenantPoll = new TenantBlockPoller(store, list, settings, clock, metrics);
+        this.completeness = OutcomeCounter.addTask("blocklist-tenants", registry);
         this.ages = PollAges.none(settings.interval());
         this.task =
                 new PeriodicTask(
@@ -224,7 +224,7 @@ public final class BlockListPoller implements AutoCloseable {
     /** Applies a listing as a change, so that a poll that began earlier does not undo it. */
     private void addListing(TenantId tenant) throws IOException {
         Set<UUID> before = list.blocks(tenant).ids();
-        TenantPoll.Result found = tenantPoll.list(tenant);
+        TenantBlockPoller.Result found = tenantPoll.list(tenant);
         if (!found.damaged().isEmpty()) {
             throw new IOException(found.damaged().getFirst());
         }
@@ -247,12 +247,12 @@ public final class BlockListPoller implements AutoCloseable {
         }
         Set<TenantId> tenants = new HashSet<>(BlockStore.tenantsAmong(folders));
         tenants.addAll(list.polledTenants());
-        Map<TenantId, TenantPoll.Result> results = new ConcurrentHashMap<>();
+        Map<TenantId, TenantBlockPoller.Result> results = new ConcurrentHashMap<>();
         Concurrently.forEach(
                 tenants,
                 settings.tenantConcurrency(),
                 tenant -> {
-                    TenantPoll.Result result = pollTenant(tenant, lists.test(tenant));
+                    TenantBlockPoller.Result result = pollTenant(tenant, lists.test(tenant));
                     if (result != null) {
                         results.put(tenant, result);
                     }
@@ -287,7 +287,7 @@ public final class BlockListPoller implements AutoCloseable {
                 .formatted(tenant, denied.getOrDefault(tenant, "see the log"));
     }
 
-    private void take(TenantId tenant, TenantPoll.Result result) {
+    private void take(TenantId tenant, TenantBlockPoller.Result result) {
         list.polled(tenant, result.blocks(), result.damaged(), result.seenChanges());
         metrics.blocks(tenant, list.blocks(tenant));
     }
@@ -300,7 +300,7 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     /** Null if the tenant failed for good. */
-    private TenantPoll.Result pollTenant(TenantId tenant, boolean lists) {
+    private TenantBlockPoller.Result pollTenant(TenantId tenant, boolean lists) {
         for (int attempt = 0; ; attempt++) {
             try {
                 return tenantPoll.poll(tenant, lists);

@@ -60,8 +60,8 @@ public final class StrandedBlocks {
     /** The stranded ones among a tenant's compacted blocks. Asks the store about each suspect. */
     public List<BlockMeta> among(TenantBlocks blocks, BlockStore store, TenantId tenant)
             throws IOException {
-        IdSet inCompacted =
-                new IdSet(blocks.compacted().stream().map(block -> block.meta().replaces()));
+        BlockIdSet inCompacted =
+                new BlockIdSet(blocks.compacted().stream().map(block -> block.meta().replaces()));
         List<BlockMeta> stranded = new ArrayList<>();
         for (CompactedBlock block : blocks.compacted()) {
             UUID id = block.meta().blockId();

@@ -26,13 +26,13 @@ public final class TenantBlocks {
     private final List<BlockMeta> live;
     private final List<BlockMeta> unmarked;
     private final List<CompactedBlock> compacted;
-    private final IdSet replaced;
+    private final BlockIdSet replaced;
 
     /** Null until it is needed. */
     private volatile Set<UUID> liveIds;
 
     /** Null until it is needed. */
-    private volatile IdSet compactedIds;
+    private volatile BlockIdSet compactedIds;
 
     /** The blocks that exist and are not live; null until it is needed. */
     private volatile Set<UUID> otherIds;
@@ -41,7 +41,7 @@ public final class TenantBlocks {
     private volatile List<Overlap> overlaps;
 
     /** Null until it is needed. */
-    private volatile List<PossibleDuplicate> possibleDuplicates;
+    private volatile List<PossiblyDuplicateBlock> possibleDuplicates;
 
     /**
      * Two live blocks that both have the spans of an input: one was missing for a while, so that
@@ -56,7 +56,7 @@ public final class TenantBlocks {
      * @param compacted with a {@code meta.compacted.json}
      */
     public TenantBlocks(Collection<BlockMeta> live, Collection<CompactedBlock> compacted) {
-        IdSet merged = new IdSet(live.stream().map(BlockMeta::replaces));
+        BlockIdSet merged = new BlockIdSet(live.stream().map(BlockMeta::replaces));
         List<BlockMeta> current = new ArrayList<>(live.size());
         List<BlockMeta> past = new ArrayList<>();
         for (BlockMeta meta : live) {
@@ -105,12 +105,13 @@ public final class TenantBlocks {
     }
 
     /**
-     * The live blocks that may have a second copy of spans; see {@link PossibleDuplicate#among}.
+     * The live blocks that may have a second copy of spans; see {@link
+     * PossiblyDuplicateBlock#among}.
      */
-    public List<PossibleDuplicate> possibleDuplicates() {
-        List<PossibleDuplicate> found = possibleDuplicates;
+    public List<PossiblyDuplicateBlock> possibleDuplicates() {
+        List<PossiblyDuplicateBlock> found = possibleDuplicates;
         if (found == null) {
-            found = PossibleDuplicate.among(live);
+            found = PossiblyDuplicateBlock.among(live);
             possibleDuplicates = found;
         }
         return found;
@@ -118,8 +119,10 @@ public final class TenantBlocks {
 
     private List<Overlap> findOverlaps() {
         List<BlockMeta> merged = live.stream().filter(meta -> !meta.replaces().isEmpty()).toList();
-        IdSet inputs =
-                unmarked.isEmpty() ? replaced : new IdSet(merged.stream().map(BlockMeta::replaces));
+        BlockIdSet inputs =
+                unmarked.isEmpty()
+                        ? replaced
+                        : new BlockIdSet(merged.stream().map(BlockMeta::replaces));
         List<Overlap> found = new ArrayList<>();
         for (int i = 0; i < merged.size(); i++) {
             for (UUID input : merged.get(i).replaces()) {
@@ -145,11 +148,11 @@ public final class TenantBlocks {
 
     /** Whether a block is {@linkplain #compacted marked}, or was merged into one that is. */
     public boolean isCompacted(UUID block) {
-        IdSet ids = compactedIds;
+        BlockIdSet ids = compactedIds;
         if (ids == null) {
             List<BlockMeta> metas = compacted.stream().map(CompactedBlock::meta).toList();
             ids =
-                    new IdSet(
+                    new BlockIdSet(
                             Stream.concat(
                                     Stream.of(metas.stream().map(BlockMeta::blockId).toList()),
                                     metas.stream().map(BlockMeta::replaces)));
@@ -166,7 +169,7 @@ public final class TenantBlocks {
         Set<UUID> existing = ids();
         List<BlockMeta> inputs = new ArrayList<>();
         for (BlockMeta block : blocks) {
-            if (block.endTime().isAfter(now.minus(TenantPoll.REMEMBERED))) {
+            if (block.endTime().isAfter(now.minus(TenantBlockPoller.REMEMBERED))) {
                 inputs.add(block);
             } else {
                 List<UUID> kept = block.replaces().stream().filter(existing::contains).toList();

@@ -28,9 +28,9 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.split.DuplicateSpans;
-import io.tempo.core.split.TraceBatches;
+import io.tempo.core.split.SplitTraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PossibleDuplicate;
+import io.tempo.core.storage.blocks.PossiblyDuplicateBlock;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.RandomTraces;
@@ -141,8 +141,8 @@ class BlockMergerProperties {
             }
         }
         BlockMeta input = blocks.getFirst();
-        PossibleDuplicate candidate = new PossibleDuplicate(input, blocks.subList(1, 3));
-        long memory = random.nextBoolean() ? TraceBatches.MAX_BYTES : 1000;
+        PossiblyDuplicateBlock candidate = new PossiblyDuplicateBlock(input, blocks.subList(1, 3));
+        long memory = random.nextBoolean() ? SplitTraceBatches.MAX_BYTES : 1000;
         SpanDropFilter filter = DuplicateSpans.of(store, candidate, memory)::in;
         BlockSpec spec = like(layout, random).withLineage(BlockLineage.of(List.of(input)));
 
@@ -156,7 +156,7 @@ class BlockMergerProperties {
         assertThat(
                         DuplicateSpans.areAll(
                                 store,
-                                new PossibleDuplicate(
+                                new PossiblyDuplicateBlock(
                                         input, List.of(rest, blocks.get(1), blocks.get(2)))))
                 .isTrue();
     }

@@ -13,7 +13,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.DedicatedColumnChoice;
+import io.tempo.core.block.DedicatedColumnChooser;
 import io.tempo.core.block.merge.BlockMerger.Merged;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
@@ -97,7 +97,7 @@ class BlockMergerTest {
         SpanColumns columns = Traces.columns(requests);
         BlockSpec spec = BlockSpec.of(UUID.randomUUID(), "tenant", BlockVersion.VPARQUET5);
         BlockSpec chosen =
-                spec.withDedicatedColumns(new DedicatedColumnChoice().of(spec.version(), columns));
+                spec.withDedicatedColumns(new DedicatedColumnChooser().of(spec.version(), columns));
         MemoryBlock objects = new MemoryBlock();
         BlockMeta input = BlockWriter.write(columns, chosen, objects);
         BlockLineage lineage = BlockLineage.of(List.of(input));

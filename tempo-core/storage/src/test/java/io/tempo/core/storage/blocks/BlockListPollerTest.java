@@ -13,7 +13,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
@@ -751,7 +751,7 @@ class BlockListPollerTest {
         poller.poll();
         assertThat(list.known(A).blocks().live()).containsExactly(live);
         assertThat(list.known(B).missing()).isNotEmpty();
-        assertThat(Outcomes.failingTasks(registry)).singleElement().matches(task -> task.counts().reason().contains("permission denied"));
+        assertThat(OutcomeCounter.failingTasks(registry)).singleElement().matches(task -> task.counts().reason().contains("permission denied"));
     }
 
     @Test

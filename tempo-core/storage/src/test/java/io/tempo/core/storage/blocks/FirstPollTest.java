@@ -73,7 +73,7 @@ class FirstPollTest {
 
     @Test
     void othersListAndSoDoesAFrontendIfTheIndexIsOld() throws IOException {
-        publishAndIndex(TenantPoll.MANY_BLOCKS);
+        publishAndIndex(TenantBlockPoller.MANY_BLOCKS);
         publish(1, List.of());
         assertThat(firstPoll(false, false).blocks(TENANT).live())
                 .hasSameSizeAs(published)
@@ -90,7 +90,7 @@ class FirstPollTest {
     void anIndexOfTempoDoesNotHideWhatABlockReplaces() throws IOException {
         BlockMeta input = publish(1, List.of());
         publish(2, List.of(input.blockId()));
-        publishAndIndex(TenantPoll.MANY_BLOCKS);
+        publishAndIndex(TenantBlockPoller.MANY_BLOCKS);
         List<BlockMeta> ofTempo = new ArrayList<>();
         for (BlockMeta meta : published) {
             var json = BlockMetaJson.toJsonNode(meta).remove(List.of("bloomChecksums", "replaces"));
@@ -104,7 +104,7 @@ class FirstPollTest {
 
     @Test
     void aMetaThatWasWrittenAfterTheIndexIsRead() throws IOException {
-        publishAndIndex(TenantPoll.MANY_BLOCKS);
+        publishAndIndex(TenantBlockPoller.MANY_BLOCKS);
         UUID damaged = published.getFirst().blockId();
         objects.put(BlockStore.key(TENANT, damaged, BlockStore.META), new byte[3]);
 
@@ -120,7 +120,7 @@ class FirstPollTest {
         BlockMeta merged = publish(1, List.of(input.blockId()));
         store.delete(TENANT, input.blockId());
         clock.advance(Duration.ofDays(2));
-        publishAndIndex(TenantPoll.MANY_BLOCKS);
+        publishAndIndex(TenantBlockPoller.MANY_BLOCKS);
         assertThat(store.readIndex(TENANT).blocks().live())
                 .contains(merged.withReplaces(List.of()));
 

@@ -44,7 +44,7 @@ final class Aggregator {
                     ValueNode.bind(
                             context,
                             aggregate.argument().orElseThrow(),
-                            field -> MatchedSource.of(context, field, before));
+                            field -> MatchedValueSource.of(context, field, before));
         }
         switch (function) {
             case MIN -> extreme(set, -1, out);

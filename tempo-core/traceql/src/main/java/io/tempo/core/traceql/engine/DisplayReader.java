@@ -3,8 +3,8 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression.Field;
-import io.tempo.core.traceql.Origin;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ final class DisplayReader {
 
     /** The value to show, or null. */
     Value read(int span) {
-        int s = field().origin() == Origin.OWN ? span : context.origins(field())[span];
+        int s = field().origin() == AttributeOrigin.OWN ? span : context.origins(field())[span];
         if (s < 0) {
             return null;
         }

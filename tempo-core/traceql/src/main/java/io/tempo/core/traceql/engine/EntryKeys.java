@@ -13,7 +13,7 @@ import java.util.Arrays;
  * elements is the text {@code nil}, and what no query sees into is nil.
  *
  * <p>Open addressing over hashes; texts are compared where they lie, and nothing is allocated per
- * value. Small numbers and the texts of a dictionary are hashed once each, see {@link DirectKeys}.
+ * value. Small numbers and the texts of a dictionary are hashed once each, see {@link DenseKeyCache}.
  * Where of 4096 rows, taken evenly, all have different texts, as ids do, each row has a key of its
  * own: a text that one in 200 rows has is taken for such with a probability below 1 in 20 million.
  * For one thread.
@@ -42,7 +42,7 @@ public final class EntryKeys {
     /** Low half: key, 0 = free. High half: hash. */
     private long[] table = new long[MIN_CAPACITY];
 
-    private final DirectKeys direct = new DirectKeys();
+    private final DenseKeyCache direct = new DenseKeyCache();
 
     /** Whether each row has a key of its own. */
     private boolean byRow;

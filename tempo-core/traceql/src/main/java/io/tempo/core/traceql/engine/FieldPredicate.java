@@ -3,10 +3,10 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Operator;
-import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.Static;
 
 /**
@@ -45,13 +45,13 @@ final class FieldPredicate extends Predicate {
 
     @Override
     void retain(Bits spans) {
-        context.checkCancelled(Checkpoint.STEPS);
+        context.checkCancelled(CancellationPoint.STEPS);
         if (spans.isEmpty()) {
             return;
         }
         if (isImpossible()) {
             spans.clearAll();
-        } else if (field.origin() != Origin.OWN) {
+        } else if (field.origin() != AttributeOrigin.OWN) {
             retainByOtherSpans(spans);
         } else {
             retainOwn(spans);
@@ -259,6 +259,6 @@ final class FieldPredicate extends Predicate {
                 };
         boolean regex =
                 test instanceof FieldTest.Comparison comparison && comparison.operator().isRegex();
-        return base + spread + (regex ? 4 : 0) + (field.origin() == Origin.OWN ? 0 : 20);
+        return base + spread + (regex ? 4 : 0) + (field.origin() == AttributeOrigin.OWN ? 0 : 20);
     }
 }

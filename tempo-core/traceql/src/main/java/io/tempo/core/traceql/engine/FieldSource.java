@@ -6,8 +6,8 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression.Field;
-import io.tempo.core.traceql.Origin;
 
 /** Reads one field of single spans. For one thread. */
 abstract class FieldSource {
@@ -23,7 +23,7 @@ abstract class FieldSource {
     static FieldSource of(TableContext context, Field field) {
         Column column = Column.of(field);
         FieldSource source = of(context, column);
-        return field.origin() == Origin.OWN ? source : new OfOtherSpan(context.origins(field), source);
+        return field.origin() == AttributeOrigin.OWN ? source : new OfOtherSpan(context.origins(field), source);
     }
 
     private static FieldSource of(TableContext context, Column column) {

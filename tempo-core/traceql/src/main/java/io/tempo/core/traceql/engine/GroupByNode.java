@@ -39,7 +39,7 @@ final class GroupByNode extends StageNode {
                     ValueNode.bind(
                             context,
                             by.expression(),
-                            field -> MatchedSource.withWholeArrays(context, field, before));
+                            field -> MatchedValueSource.withWholeArrays(context, field, before));
         }
         List<SpanSet> result = new ArrayList<>();
         for (SpanSet set : sets) {

@@ -3,7 +3,7 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.ValueProbe;
+import io.tempo.core.columns.ValuePrefilter;
 import io.tempo.core.regex.RequiredText;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
@@ -31,14 +31,14 @@ public final class LiteralSearch {
     private static final int MIN_PAGES = 4;
 
     private final List<TableColumn> columns;
-    private final ValueProbe probe;
+    private final ValuePrefilter probe;
     private final int length;
 
     /** The word, if it may be the id of a trace or a span. */
     private final Optional<SearchWords> id;
 
     private LiteralSearch(
-            List<TableColumn> columns, ValueProbe probe, int length, Optional<SearchWords> id) {
+            List<TableColumn> columns, ValuePrefilter probe, int length, Optional<SearchWords> id) {
         this.columns = columns;
         this.probe = probe;
         this.length = length;
@@ -88,15 +88,15 @@ public final class LiteralSearch {
     }
 
     /** An equality with a scope is left to the flat table, which knows if its values are few. */
-    private static Optional<ValueProbe> probeOf(
+    private static Optional<ValuePrefilter> probeOf(
             Operator operator, FieldExpression.Attribute field, String text) {
         if (operator == Operator.EQUAL && field.scope() == Scope.UNSCOPED && !text.isEmpty()) {
-            return Optional.of(ValueProbe.equalTo(text));
+            return Optional.of(ValuePrefilter.equalTo(text));
         }
         return operator == Operator.REGEX
                 ? Optional.of(RequiredText.of(text))
                         .filter(required -> !required.mayMatch(new byte[0], 0, 0))
-                        .map(required -> new ValueProbe(required, OptionalDouble.empty()))
+                        .map(required -> new ValuePrefilter(required, OptionalDouble.empty()))
                 : Optional.empty();
     }
 

@@ -11,7 +11,7 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /** The elements of an array that meet one comparison. For one thread. */
-final class MatchedElements implements MatchedParts {
+final class MatchedElements implements MatchedSpanParts {
 
     private final TableContext context;
     private final Cell array;
@@ -45,7 +45,7 @@ final class MatchedElements implements MatchedParts {
      *
      * @param array has the attribute's value whenever {@link #find} is called
      */
-    static Optional<MatchedParts> of(
+    static Optional<MatchedSpanParts> of(
             TableContext context, Attribute attribute, Cell array, FieldExpression condition) {
         if (!(condition instanceof BinaryOperation test) || test.operator().isArithmetic()) {
             return Optional.empty();

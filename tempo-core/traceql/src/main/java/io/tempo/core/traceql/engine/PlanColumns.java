@@ -1,6 +1,6 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -98,7 +98,7 @@ public final class PlanColumns {
             case Column.Text text -> columns.add(text.field());
             case Column.Computed.CALL_TARGET, Column.Computed.CALL_OUTCOME -> {
                 columns.addAll(TREE);
-                columns.addAll(Calls.COLUMNS);
+                columns.addAll(CallIntrinsics.COLUMNS);
             }
             case Column.Computed.OPERATION -> columns.addAll(OperationNamer.COLUMNS);
             case Column.Computed.SERVICE -> columns.addAll(ServiceNamer.COLUMNS);

@@ -1,6 +1,6 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.SearchWords;
 
@@ -217,7 +217,7 @@ abstract class Predicate {
             int tested = 0;
             for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
                 if ((++tested & 63) == 0) {
-                    Checkpoint.pass(Checkpoint.STEPS);
+                    CancellationPoint.pass(CancellationPoint.STEPS);
                 }
                 at.span = s;
                 node.evaluate(at, cell);

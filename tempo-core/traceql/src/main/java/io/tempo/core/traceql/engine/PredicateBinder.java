@@ -135,8 +135,8 @@ final class PredicateBinder {
     }
 
     private Predicate bindConjunction(List<FieldExpression> conditions) {
-        ChildPredicate events = new ChildPredicate(context, Level.EVENT);
-        ChildPredicate links = new ChildPredicate(context, Level.LINK);
+        EventOrLinkPredicate events = new EventOrLinkPredicate(context, Level.EVENT);
+        EventOrLinkPredicate links = new EventOrLinkPredicate(context, Level.LINK);
         List<Predicate> operands = new ArrayList<>();
         for (FieldExpression condition : conditions) {
             Predicate bound = bindOperand(condition);

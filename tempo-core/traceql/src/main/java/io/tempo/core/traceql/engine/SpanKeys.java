@@ -4,11 +4,11 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
-import io.tempo.core.traceql.Origin;
 
 import java.util.Optional;
 
@@ -55,7 +55,7 @@ public abstract class SpanKeys {
     }
 
     private static SpanKeys ofValues(TableContext context, Field field) {
-        if (field instanceof Attribute attribute && attribute.origin() != Origin.OWN) {
+        if (field instanceof Attribute attribute && attribute.origin() != AttributeOrigin.OWN) {
             return new OfOtherSpans(context.origins(field), ofValues(context, attribute.own()));
         }
         Column column = Column.of(field);

@@ -4,8 +4,8 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression.Field;
-import io.tempo.core.traceql.Origin;
 
 import java.util.Arrays;
 
@@ -54,7 +54,7 @@ public abstract class SpanNumbers {
 
     static SpanNumbers of(TableContext context, Field field) {
         Column column = Column.of(field);
-        if (field.origin() == Origin.OWN) {
+        if (field.origin() == AttributeOrigin.OWN) {
             if (column instanceof Column.UnscopedKey unscoped) {
                 Column.Key own = new Column.Key(AttributeScope.SPAN, unscoped.key());
                 Column.Key resource = new Column.Key(AttributeScope.RESOURCE, unscoped.key());

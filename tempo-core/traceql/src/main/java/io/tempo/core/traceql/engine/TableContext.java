@@ -1,8 +1,8 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.cause.TraceOutcomes;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
@@ -10,12 +10,12 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
+import io.tempo.core.traceql.AttributeOrigin;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.LogRecordConditions;
-import io.tempo.core.traceql.Origin;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
@@ -40,7 +40,7 @@ final class TableContext {
     private final Map<Field, int[]> traceOrigins = new HashMap<>();
     private final Map<Column.Computed, StringColumn> computed =
             new EnumMap<>(Column.Computed.class);
-    private Calls calls;
+    private CallIntrinsics calls;
     private final LogRecordConditions askedRecords;
     private Bits records;
 
@@ -56,11 +56,11 @@ final class TableContext {
     }
 
     /**
-     * @param steps of the work that follows, as for {@link Checkpoint#pass}
+     * @param steps of the work that follows, as for {@link CancellationPoint#pass}
      * @throws CancellationException if nobody waits for the answer any more
      */
     void checkCancelled(long steps) {
-        Checkpoint.pass(steps);
+        CancellationPoint.pass(steps);
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the query was cancelled");
         }
@@ -103,9 +103,12 @@ final class TableContext {
         return parents;
     }
 
-    /** For each span, the span from which a {@code parent.} or {@code trace.} attribute is read, or -1. */
+    /**
+     * For each span, the span from which a {@code parent.} or {@code trace.} attribute is read, or
+     * -1.
+     */
     int[] origins(Field field) {
-        return field instanceof Attribute attribute && attribute.origin() == Origin.TRACE
+        return field instanceof Attribute attribute && attribute.origin() == AttributeOrigin.TRACE
                 ? traceOrigins.computeIfAbsent(field, _ -> TraceAttributes.origins(this, attribute))
                 : parents();
     }
@@ -115,7 +118,7 @@ final class TableContext {
             return table.numbers(column.field());
         }
         if (selfTimes == null) {
-            selfTimes = UncoveredTime.of(this);
+            selfTimes = SelfTimeCalculator.of(this);
         }
         return selfTimes;
     }
@@ -131,7 +134,7 @@ final class TableContext {
 
     /** A column that is derived from whole traces. */
     StringColumn computed(Column.Computed column) {
-        return table instanceof ComputedFields known
+        return table instanceof ComputedFieldTable known
                 ? known.computed().get(column.intrinsic)
                 : computed.computeIfAbsent(column, this::compute);
     }
@@ -142,7 +145,7 @@ final class TableContext {
             case OPERATION -> OperationNamer.of(table).column();
             case SERVICE -> new ServiceNamer(table).column(spanCount(), span -> span);
             case PARENT_SERVICE -> {
-                int[] callers = Calls.sidecarsOf(table).callers();
+                int[] callers = CallIntrinsics.sidecarsOf(table).callers();
                 yield new ServiceNamer(table).column(spanCount(), span -> callers[span]);
             }
             case CALL_TARGET -> calls().targets();
@@ -150,9 +153,9 @@ final class TableContext {
         };
     }
 
-    private Calls calls() {
+    private CallIntrinsics calls() {
         if (calls == null) {
-            calls = Calls.of(table);
+            calls = CallIntrinsics.of(table);
         }
         return calls;
     }
@@ -161,7 +164,9 @@ final class TableContext {
     Bits records() {
         if (records == null) {
             records = Bits.none(spanCount());
-            IntStream.range(0, spanCount()).filter(LoggedExceptions.spansOf(table)).forEach(records::set);
+            IntStream.range(0, spanCount())
+                    .filter(LogRecordSpans.spansOf(table))
+                    .forEach(records::set);
         }
         return records;
     }

@@ -27,7 +27,7 @@ public final class TableEvaluation {
     private final Bits candidates;
     private final Map<Field, FieldSource> sources = new HashMap<>();
     private List<DisplayReader> readers;
-    private final Map<Level, ShownChildren> children = new HashMap<>();
+    private final Map<Level, DisplayedEventOrLink> children = new HashMap<>();
 
     TableEvaluation(
             TableContext context,
@@ -48,7 +48,9 @@ public final class TableEvaluation {
             return Bits.none(0);
         }
         Bits input = context.window(startNanos, endNanos);
-        return input.isEmpty() ? input : CountBound.narrow(query, pipeline.prepare(input), context);
+        return input.isEmpty()
+                ? input
+                : CountPrefilter.narrow(query, pipeline.prepare(input), context);
     }
 
     /**
@@ -101,7 +103,8 @@ public final class TableEvaluation {
     /**
      * What the answer shows of a span, beside its fixed fields.
      *
-     * @param excerpt about how many characters are shown of a value that only {@code words()} asks for; 0 for all
+     * @param excerpt about how many characters are shown of a value that only {@code words()} asks
+     *     for; 0 for all
      * @param scoped whether fields with equal names get their scopes; the same in all calls
      */
     public List<KeyValue> attributes(int span, int excerpt, boolean scoped) {
@@ -123,7 +126,7 @@ public final class TableEvaluation {
                 Value value = withMostWords(new DisplayReader(context, shown), words, span);
                 if (value != null) {
                     AnyValue whole = value.toAnyValue();
-                    AnyValue part = excerpt == 0 ? whole : Excerpts.of(whole, words, excerpt);
+                    AnyValue part = excerpt == 0 ? whole : MatchExcerpts.of(whole, words, excerpt);
                     attributes.add(KeyValue.newBuilder().setKey(key).setValue(part).build());
                 }
             }
@@ -131,7 +134,9 @@ public final class TableEvaluation {
         return attributes;
     }
 
-    /** Of several events or links with the field, the one whose text has the most words is shown. */
+    /**
+     * Of several events or links with the field, the one whose text has the most words is shown.
+     */
     private Value withMostWords(DisplayReader reader, SearchWords words, int span) {
         Value best = reader.read(span);
         if (!hasChildren(reader)) {
@@ -141,7 +146,10 @@ public final class TableEvaluation {
         int most = 0;
         for (int child = starts[span]; child < starts[span + 1]; child++) {
             Value value = reader.readChild(child);
-            byte[] text = value == null ? new byte[0] : value.toAnyValue().getStringValueBytes().toByteArray();
+            byte[] text =
+                    value == null
+                            ? new byte[0]
+                            : value.toAnyValue().getStringValueBytes().toByteArray();
             int found = Long.bitCount(words.inText(text, 0, text.length));
             if (found > most) {
                 most = found;
@@ -155,21 +163,25 @@ public final class TableEvaluation {
         return reader.level() == Level.EVENT || reader.level() == Level.LINK;
     }
 
-    private ShownChildren childrenOf(DisplayReader reader) {
+    private DisplayedEventOrLink childrenOf(DisplayReader reader) {
         return children.computeIfAbsent(
                 reader.level(),
                 level ->
-                        new ShownChildren(
+                        new DisplayedEventOrLink(
                                 context.starts(level),
                                 readers.stream().filter(other -> other.level() == level).toList(),
-                                MatchedParts.ofChildren(context, reader.field(), stages)));
+                                MatchedSpanParts.ofChildren(context, reader.field(), stages)));
     }
 
     private void show(DisplayReader reader, int span, List<KeyValue> attributes) {
-        Value value = hasChildren(reader) ? childrenOf(reader).read(reader, span) : reader.read(span);
+        Value value =
+                hasChildren(reader) ? childrenOf(reader).read(reader, span) : reader.read(span);
         if (value != null) {
             attributes.add(
-                    KeyValue.newBuilder().setKey(reader.key()).setValue(value.toAnyValue()).build());
+                    KeyValue.newBuilder()
+                            .setKey(reader.key())
+                            .setValue(value.toAnyValue())
+                            .build());
         }
     }
 
@@ -188,12 +200,12 @@ public final class TableEvaluation {
 
     /** Numbers that stand for the {@linkplain #value values} of a field, to group spans by. */
     public SpanKeys keys(Field field) {
-        return SpanKeys.of(context, field, MatchedSource.find(context, field, stages));
+        return SpanKeys.of(context, field, MatchedValueSource.find(context, field, stages));
     }
 
     /** The {@linkplain #value values} of a field as numbers. */
     public SpanNumbers numbers(Field field) {
-        return MatchedSource.find(context, field, stages)
+        return MatchedValueSource.find(context, field, stages)
                 .map(SpanNumbers::of)
                 .orElseGet(() -> SpanNumbers.of(context, field));
     }
@@ -203,7 +215,8 @@ public final class TableEvaluation {
      * it is that of the first one that the filters have matched.
      */
     public Value value(Field field, int span) {
-        FieldSource source = sources.computeIfAbsent(field, f -> MatchedSource.of(context, f, stages));
+        FieldSource source =
+                sources.computeIfAbsent(field, f -> MatchedValueSource.of(context, f, stages));
         Cursor at = new Cursor();
         at.span = span;
         Cell cell = new Cell();

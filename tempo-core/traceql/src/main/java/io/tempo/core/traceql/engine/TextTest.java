@@ -1,7 +1,7 @@
 package io.tempo.core.traceql.engine;
 
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.core.traceql.Operator;
 
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ interface TextTest {
     /** This test on the JSON text of an encoded AnyValue. A value that was never set fails. */
     default TextTest onJson() {
         return (bytes, offset, length) -> {
-            Checkpoint.pass(length);
+            CancellationPoint.pass(length);
             byte[] json = AttributeValue.text(bytes, offset, length).getBytes(StandardCharsets.UTF_8);
             return length > 0 && test(json, 0, json.length);
         };

@@ -1,6 +1,6 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ final class WildcardTest implements TextTest {
                 tests.add(one);
             }
             if (bar < 0) {
-                return Alternatives.of(values, tests);
+                return AnyOfTextPredicate.of(values, tests);
             }
             from = bar + 1;
         }
@@ -169,7 +169,7 @@ final class WildcardTest implements TextTest {
                     return i;
                 }
                 if (piece.length > LONG_PIECE) {
-                    Checkpoint.pass(piece.length);
+                    CancellationPoint.pass(piece.length);
                 }
             }
         }

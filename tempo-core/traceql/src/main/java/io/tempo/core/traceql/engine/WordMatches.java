@@ -9,7 +9,7 @@ import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeValue;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -241,7 +241,7 @@ final class WordMatches {
         byte[] json =
                 AttributeValue.text(encoded.bytes(), encoded.offset(id), encoded.length(id))
                         .getBytes(StandardCharsets.UTF_8);
-        Checkpoint.pass(8L * json.length);
+        CancellationPoint.pass(8L * json.length);
         return words.inText(json, 0, json.length);
     }
 
@@ -260,7 +260,7 @@ final class WordMatches {
     private long inString(int id) {
         if (!tested.get(id)) {
             tested.set(id);
-            Checkpoint.pass(8L * dictionary.length(id));
+            CancellationPoint.pass(8L * dictionary.length(id));
             wordsOfString[id] =
                     words.inText(dictionary.bytes(), dictionary.offset(id), dictionary.length(id));
         }

@@ -20,7 +20,7 @@
  *   <li>Stages: {@code StageNode}, with {@code SpansetNode}, {@code TreeRelation} and
  *       {@code Aggregator}.
  *   <li>Values for grouping and for metrics: {@code SpanKeys}, {@code SpanNumbers}. {@code
- *       MatchedSource} chooses among the events, links and array elements of a span.
+ *       MatchedValueSource} chooses among the events, links and array elements of a span.
  *   <li>What a query reads and shows: {@code PlanColumns}, {@code DisplayedFields}.
  * </ul>
  */

@@ -8,17 +8,17 @@ import io.tempo.core.traceql.MetricsFunctionName;
 import java.io.IOException;
 
 /** What a function adds up, by group and interval. For one thread. */
-abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketches {
+abstract sealed class Accumulator permits Counts, Extremes, Sums, Log2Histogram, QuantileSketches {
 
-    static Accumulator of(MetricsUnit unit, MetricsFunctionName function, SeriesMemory memory) {
+    static Accumulator of(MetricsSubquery unit, MetricsFunctionName function, SeriesMemory memory) {
         int intervals = unit.axis().intervals();
         return switch (function) {
             case RATE, COUNT_OVER_TIME -> new Counts(intervals, memory);
             case MIN_OVER_TIME -> new Extremes(false, intervals, memory);
             case MAX_OVER_TIME -> new Extremes(true, intervals, memory);
             case SUM_OVER_TIME, AVG_OVER_TIME -> new Sums(intervals, memory);
-            case HISTOGRAM_OVER_TIME -> new Buckets(intervals, memory);
-            case QUANTILE_OVER_TIME -> new Sketches(intervals, unit.extrapolated(), memory, memory.share());
+            case HISTOGRAM_OVER_TIME -> new Log2Histogram(intervals, memory);
+            case QUANTILE_OVER_TIME -> new QuantileSketches(intervals, unit.extrapolated(), memory, memory.share());
         };
     }
 

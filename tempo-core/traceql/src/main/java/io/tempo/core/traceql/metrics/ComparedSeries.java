@@ -52,7 +52,7 @@ final class ComparedSeries extends UnitSeries {
      */
     private static final int LEAST_SAMPLED = 50;
 
-    private final MetricsUnit unit;
+    private final MetricsSubquery unit;
     private final MetricsFunction.Compare function;
     private final SeriesMemory memory;
     private final int intervals;
@@ -77,7 +77,7 @@ final class ComparedSeries extends UnitSeries {
     /** For each group, what one span of the sample that is being added stands for; else 1. */
     private double[] sampleFactors = {1, 1};
 
-    ComparedSeries(MetricsUnit unit, MetricsFunction.Compare function, SeriesMemory memory) {
+    ComparedSeries(MetricsSubquery unit, MetricsFunction.Compare function, SeriesMemory memory) {
         this.unit = unit;
         this.function = function;
         this.memory = memory;
@@ -150,7 +150,7 @@ final class ComparedSeries extends UnitSeries {
     void evaluate(TraceTable table, TableEvaluation evaluation, BooleanSupplier cancelled) {
         ComparedSpans spans = ComparedSpans.find(unit, function, table, evaluation, cancelled);
         if (spans.count > 0) {
-            new ComparedRun(unit, table, evaluation, spans, this, cancelled).evaluate(_ -> true);
+            new ComparePass(unit, table, evaluation, spans, this, cancelled).evaluate(_ -> true);
         }
     }
 

@@ -33,7 +33,7 @@ final class ComparedSpans {
 
     /** Finds those of a table. */
     static ComparedSpans find(
-            MetricsUnit unit,
+            MetricsSubquery unit,
             MetricsFunction.Compare function,
             TraceTable table,
             TableEvaluation evaluation,
@@ -59,7 +59,9 @@ final class ComparedSpans {
                     }
                 };
         long[] starts = table.numbers(TraceTable.NumberField.SPAN_START);
-        new SpanFeed(table, starts, evaluation, unit.sampling(), unit.axis(), cancelled, add).run();
+        new MatchingSpanBatches(
+                        table, starts, evaluation, unit.sampling(), unit.axis(), cancelled, add)
+                .run();
         return all;
     }
 
@@ -80,7 +82,9 @@ final class ComparedSpans {
         weights[count++] = weight;
     }
 
-    /** Multiplies the weight at each position by a factor, and drops the spans whose factor is 0. */
+    /**
+     * Multiplies the weight at each position by a factor, and drops the spans whose factor is 0.
+     */
     void reweigh(IntToDoubleFunction factors) {
         int all = count;
         count = 0;

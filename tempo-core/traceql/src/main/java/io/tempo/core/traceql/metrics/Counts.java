@@ -8,12 +8,12 @@ import java.io.IOException;
 /** How many spans. */
 final class Counts extends Accumulator {
 
-    final Grid grid;
+    final IntervalMatrix grid;
     private final int intervals;
 
     Counts(int intervals, SeriesMemory memory) {
         this.intervals = intervals;
-        this.grid = new Grid(intervals, 0, memory);
+        this.grid = new IntervalMatrix(intervals, 0, memory);
     }
 
     @Override
@@ -31,7 +31,7 @@ final class Counts extends Accumulator {
 
     @Override
     void add(int group, Accumulator other, int otherGroup) {
-        Grid theirs = ((Counts) other).grid;
+        IntervalMatrix theirs = ((Counts) other).grid;
         int to = grid.start(group);
         int from = theirs.start(otherGroup);
         for (int i = 0; i < intervals; i++) {

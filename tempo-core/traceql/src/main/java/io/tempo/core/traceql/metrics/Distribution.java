@@ -17,13 +17,13 @@ public final class Distribution {
 
     /** A quantile from 0 to 1, in the unit of the series; 0 if there are no values. */
     public double quantile(double quantile) {
-        Sketch.Writer writer = new Sketch.Writer();
+        QuantileSketch.Writer writer = new QuantileSketch.Writer();
         byte[] all = {};
         for (byte[] sketch : sketches) {
             all = writer.merge(all, 0, sketch, 0);
         }
-        long rest = Sketch.rank(quantile, total(all));
-        Sketch.Reader in = new Sketch.Reader(all);
+        long rest = QuantileSketch.rank(quantile, total(all));
+        QuantileSketch.Reader in = new QuantileSketch.Reader(all);
         while (in.next() && in.count < rest) {
             rest -= in.count;
         }
@@ -32,7 +32,7 @@ public final class Distribution {
 
     private static long total(byte[] sketch) {
         long total = 0;
-        for (Sketch.Reader in = new Sketch.Reader(sketch); in.next(); ) {
+        for (QuantileSketch.Reader in = new QuantileSketch.Reader(sketch); in.next(); ) {
             total += in.count;
         }
         return total;

@@ -1,7 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.model.Divisor;
+import io.tempo.core.model.FastDivisor;
 import io.tempo.core.model.TraceId;
 
 import java.util.function.BiPredicate;
@@ -31,7 +31,7 @@ public final class ExemplarSlots {
     private final long startNanos;
     private final long originNanos;
     private final long lengthNanos;
-    private final Divisor slotNanos;
+    private final FastDivisor slotNanos;
     private final int count;
     private final boolean aligned;
 
@@ -55,7 +55,7 @@ public final class ExemplarSlots {
             startNanos = axis.startNanos();
         }
         originNanos = anchored ? startNanos - startNanos % lengthNanos : startNanos;
-        slotNanos = new Divisor(lengthNanos);
+        slotNanos = new FastDivisor(lengthNanos);
         count = budget == 0 ? 0 : (int) Math.ceilDiv(axis.endNanos() - originNanos, lengthNanos);
     }
 

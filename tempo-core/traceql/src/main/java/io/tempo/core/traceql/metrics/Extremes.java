@@ -8,14 +8,14 @@ import java.io.IOException;
 /** The largest or the smallest value; NaN where there is none. */
 final class Extremes extends Accumulator {
 
-    final Grid grid;
+    final IntervalMatrix grid;
     private final boolean largest;
     private final int intervals;
 
     Extremes(boolean largest, int intervals, SeriesMemory memory) {
         this.largest = largest;
         this.intervals = intervals;
-        this.grid = new Grid(intervals, Double.NaN, memory);
+        this.grid = new IntervalMatrix(intervals, Double.NaN, memory);
     }
 
     @Override
@@ -38,7 +38,7 @@ final class Extremes extends Accumulator {
 
     @Override
     void add(int group, Accumulator other, int otherGroup) {
-        Grid theirs = ((Extremes) other).grid;
+        IntervalMatrix theirs = ((Extremes) other).grid;
         int to = grid.start(group);
         int from = theirs.start(otherGroup);
         for (int i = 0; i < intervals; i++) {

@@ -71,9 +71,9 @@ final class GroupedFinish {
                                     labels,
                                     isAverage() ? sums.means(group) : sums.sums(group),
                                     exemplars(candidates)));
-            case Buckets buckets -> addHistogram(labels, buckets, group, candidates);
-            case Sketches sketches when sketches.isEmpty(group) -> {}
-            case Sketches sketches -> addQuantiles(labels, sketches, group, candidates);
+            case Log2Histogram buckets -> addHistogram(labels, buckets, group, candidates);
+            case QuantileSketches sketches when sketches.isEmpty(group) -> {}
+            case QuantileSketches sketches -> addQuantiles(labels, sketches, group, candidates);
         }
     }
 
@@ -132,7 +132,7 @@ final class GroupedFinish {
 
     private void addHistogram(
             List<KeyValue> labels,
-            Buckets buckets,
+            Log2Histogram buckets,
             int group,
             List<ExemplarSet.Candidate> candidates) {
         for (int e : buckets.exponents(group)) {
@@ -159,7 +159,7 @@ final class GroupedFinish {
     /** An exemplar goes to the quantile that is nearest to it, on average over the intervals. */
     private void addQuantiles(
             List<KeyValue> labels,
-            Sketches sketches,
+            QuantileSketches sketches,
             int group,
             List<ExemplarSet.Candidate> candidates) {
         int n = function.quantiles().size();

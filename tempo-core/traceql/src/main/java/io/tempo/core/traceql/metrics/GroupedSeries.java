@@ -6,7 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.MetricsFunctionName;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -22,7 +22,7 @@ import java.util.function.IntUnaryOperator;
 /** Groups of spans, and what a function other than {@code compare} adds up for each. */
 final class GroupedSeries extends UnitSeries {
 
-    private final MetricsUnit unit;
+    private final MetricsSubquery unit;
     private final MetricsFunction.OverTime function;
     private final SeriesMemory memory;
     private final Map<SeriesKey, Integer> groups = new HashMap<>();
@@ -30,7 +30,7 @@ final class GroupedSeries extends UnitSeries {
     private ExemplarSet exemplars;
     private Accumulator accumulator;
 
-    GroupedSeries(MetricsUnit unit, MetricsFunction.OverTime function, SeriesMemory memory) {
+    GroupedSeries(MetricsSubquery unit, MetricsFunction.OverTime function, SeriesMemory memory) {
         this.unit = unit;
         this.function = function;
         this.memory = memory;
@@ -44,7 +44,7 @@ final class GroupedSeries extends UnitSeries {
 
     @Override
     void evaluate(TraceTable table, TableEvaluation evaluation, BooleanSupplier cancelled) {
-        GroupedRun run = new GroupedRun(unit, function, table, evaluation, accumulator);
+        GroupedAggregationPass run = new GroupedAggregationPass(unit, function, table, evaluation, accumulator);
         run.evaluate(cancelled);
         List<SeriesKey> found = run.keys();
         boolean distinct = true;
@@ -123,7 +123,7 @@ final class GroupedSeries extends UnitSeries {
         GroupedFinish finish = new GroupedFinish(function, unit.axis());
         Map<SeriesKey, List<ExemplarSet.Candidate>> chosen = exemplars.byGroup();
         for (int g = 0; g < keys.size(); g++) {
-            Checkpoint.pass(unit.axis().intervals());
+            CancellationPoint.pass(unit.axis().intervals());
             finish.add(keys.get(g), accumulator, g, chosen.getOrDefault(keys.get(g), List.of()));
         }
         return finish.series();
@@ -131,7 +131,7 @@ final class GroupedSeries extends UnitSeries {
 
     @Override
     List<String> warnings() {
-        return accumulator instanceof Sketches sketches
+        return accumulator instanceof QuantileSketches sketches
                 ? sketches.warning().stream().toList()
                 : List.of();
     }
@@ -149,17 +149,17 @@ final class GroupedSeries extends UnitSeries {
             keys.get(g).write(out);
             accumulator.write(g, out);
         }
-        writeExemplars(Buckets::ofIntegers, out);
+        writeExemplars(Log2Histogram::ofIntegers, out);
     }
 
     /** Whether {@link #write} puts the floats of a histogram into other buckets than their own. */
     boolean hasFloatBuckets() {
-        return accumulator instanceof Buckets buckets && buckets.hasFloatBuckets();
+        return accumulator instanceof Log2Histogram buckets && buckets.hasFloatBuckets();
     }
 
     /** Writes what restores these buckets; nothing unless the function is a histogram. */
     void writeFloatBuckets(CodedOutputStream out) throws IOException {
-        if (accumulator instanceof Buckets buckets) {
+        if (accumulator instanceof Log2Histogram buckets) {
             for (int g = 0; g < keys.size(); g++) {
                 buckets.writeFloatBuckets(g, out);
             }
@@ -169,7 +169,7 @@ final class GroupedSeries extends UnitSeries {
 
     /** Reads what {@link #writeFloatBuckets} wrote, after {@link #read}. */
     void readFloatBuckets(CodedInputStream in, AxisShift shift) throws IOException {
-        if (accumulator instanceof Buckets buckets) {
+        if (accumulator instanceof Log2Histogram buckets) {
             for (int g = 0; g < keys.size(); g++) {
                 buckets.readFloatBuckets(g, in, shift);
             }
@@ -222,7 +222,7 @@ final class GroupedSeries extends UnitSeries {
             throw new IOException("an exemplar of group " + group + " of " + keys.size());
         }
         TraceId traceId = new TraceId(in.readFixed64(), in.readFixed64());
-        int exponent = Buckets.checked(in.readUInt32());
+        int exponent = Log2Histogram.checked(in.readUInt32());
         long startNanos = in.readUInt64();
         if (unit.axis().interval(startNanos) < 0 || !exemplars.isOn()) {
             throw new IOException("an exemplar is outside the time range or was not requested");

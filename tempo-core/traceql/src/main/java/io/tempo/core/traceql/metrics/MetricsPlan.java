@@ -46,7 +46,7 @@ public final class MetricsPlan {
     private final boolean maySample;
     private final MetricsRequest request;
     private final List<Part> parts;
-    private final List<MetricsUnit> units = new ArrayList<>();
+    private final List<MetricsSubquery> units = new ArrayList<>();
 
     private MetricsPlan(Query query, MetricsRequest request) {
         this.body = query.body();
@@ -60,7 +60,7 @@ public final class MetricsPlan {
         int exemplars = exemplars(query.hints());
         for (Part part : parts) {
             units.add(
-                    MetricsUnit.of(
+                    MetricsSubquery.of(
                             part.pipeline,
                             part.function,
                             query.hints(),
@@ -164,7 +164,7 @@ public final class MetricsPlan {
     public List<Aggregation> aggregations() {
         List<Aggregation> all = new ArrayList<>();
         for (int u = 0; u < units.size(); u++) {
-            MetricsUnit unit = units.get(u);
+            MetricsSubquery unit = units.get(u);
             if (!(unit.function() instanceof MetricsFunction.OverTime function)
                     || unit.sampling().every() > 1) {
                 return List.of();
@@ -189,12 +189,12 @@ public final class MetricsPlan {
 
     /** Whether sampled spans count for those that were left out. */
     public boolean extrapolates() {
-        return units.stream().anyMatch(MetricsUnit::extrapolated);
+        return units.stream().anyMatch(MetricsSubquery::extrapolated);
     }
 
     /** What finds the spans of each function. */
     public List<QueryPlan> filters() {
-        return units.stream().map(MetricsUnit::plan).toList();
+        return units.stream().map(MetricsSubquery::plan).toList();
     }
 
     /** The attribute that all functions measure; spans without it do not count. */
@@ -209,20 +209,20 @@ public final class MetricsPlan {
     /**
      * The columns that the functions read of the spans found; empty if one samples at a given
      * rate, since the result then depends on the order of the spans, or compares attributes in a way
-     * that {@link FlatComparison} cannot.
+     * that {@link FlatTableCompare} cannot.
      */
     public Optional<List<TableColumn>> countedColumns() {
         if (units.stream().anyMatch(unit -> unit.sampling().every() > 1)) {
             return Optional.empty();
         }
         List<TableColumn> columns = new ArrayList<>(List.of(TraceTable.NumberField.SPAN_START));
-        for (MetricsUnit unit : units) {
+        for (MetricsSubquery unit : units) {
             unit.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
             if (unit.function() instanceof MetricsFunction.Compare compare) {
-                if (!maySample || !FlatComparison.isPossible(compare)) {
+                if (!maySample || !FlatTableCompare.isPossible(compare)) {
                     return Optional.empty();
                 }
-                columns.addAll(ComparedRun.selectionColumns(compare));
+                columns.addAll(ComparePass.selectionColumns(compare));
             }
             if (unit.extrapolated()) {
                 columns.addAll(SpanWeights.COLUMNS);
@@ -234,7 +234,7 @@ public final class MetricsPlan {
         return Optional.of(columns);
     }
 
-    List<MetricsUnit> units() {
+    List<MetricsSubquery> units() {
         return units;
     }
 
@@ -274,7 +274,7 @@ public final class MetricsPlan {
      */
     public boolean readAhead(TraceTable table) {
         List<TableColumn> columns = new ArrayList<>();
-        for (MetricsUnit unit : units) {
+        for (MetricsSubquery unit : units) {
             if (unit.plan().mayMatch(table, startNanos(), endNanos())) {
                 columns.addAll(unit.columns(table));
             }
@@ -312,7 +312,7 @@ public final class MetricsPlan {
         PartialSeries result = empty(growth);
         long spans = 0;
         for (int u = 0; u < units.size(); u++) {
-            MetricsUnit unit = units.get(u);
+            MetricsSubquery unit = units.get(u);
             if (unit.plan().isConstantFalse()) {
                 continue;
             }

@@ -8,7 +8,7 @@ package io.tempo.core.traceql.metrics;
  * @param cells as {@link ComparedSpans#cells}
  * @param weights how much each counts
  */
-record OwnerCells(int[] start, int[] cells, double[] weights) implements SpanPlacement {
+record OwnerCells(int[] start, int[] cells, double[] weights) implements SpanCellMapping {
 
     /**
      * Brings spans in the order of their owners. Those of one owner in one cell have one place.
@@ -82,7 +82,7 @@ record OwnerCells(int[] start, int[] cells, double[] weights) implements SpanPla
     }
 
     @Override
-    public void addTo(KeyedCells to, int[] owners, int[] rows, int[] keys, int count) {
+    public void addTo(DenseValueCounts to, int[] owners, int[] rows, int[] keys, int count) {
         double[] counts = to.counts();
         for (int i = 0; i < count; i++) {
             int first = keys[i] * to.width();

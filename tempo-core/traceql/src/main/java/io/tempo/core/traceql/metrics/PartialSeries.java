@@ -30,7 +30,7 @@ public final class PartialSeries {
         this.plan = plan;
         this.memory = new SeriesMemory(plan.request(), plan.units().size(), growth);
         long exemplars = 0;
-        for (MetricsUnit unit : plan.units()) {
+        for (MetricsSubquery unit : plan.units()) {
             units.add(unit.empty(memory));
             exemplars += unit.exemplars();
         }
@@ -80,10 +80,10 @@ public final class PartialSeries {
      * Begins to add spans that were counted earlier. Nothing else is added until that is finished.
      *
      * @param aggregation its place in {@link MetricsPlan#aggregations}
-     * @param expectedCounts about how often {@link SeriesInput#add} will be called
+     * @param expectedCounts about how often {@link PreaggregatedInput#add} will be called
      */
-    public SeriesInput input(int aggregation, int expectedCounts) {
-        return new SeriesInput(
+    public PreaggregatedInput input(int aggregation, int expectedCounts) {
+        return new PreaggregatedInput(
                 plan.units().get(aggregation),
                 (GroupedSeries) units.get(aggregation),
                 expectedCounts);

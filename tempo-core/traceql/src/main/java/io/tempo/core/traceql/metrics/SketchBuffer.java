@@ -22,7 +22,7 @@ final class SketchBuffer {
 
     private final int intervals;
     private final double countPerSpan;
-    private final Sketch.Writer writer = new Sketch.Writer();
+    private final QuantileSketch.Writer writer = new QuantileSketch.Writer();
     private final int[] cells;
     private final long[] entries;
     private int size;
@@ -55,7 +55,10 @@ final class SketchBuffer {
     /** Adds spans that there is {@linkplain #hasRoom room} for. */
     void add(SpanBatch batch) {
         for (int i = 0; i < batch.count; i++) {
-            long count = Math.min(Sketch.MAX_COUNT, (long) (batch.weights[i] * countPerSpan + 0.5));
+            long count =
+                    Math.min(
+                            QuantileSketch.MAX_COUNT,
+                            (long) (batch.weights[i] * countPerSpan + 0.5));
             cells[size + i] = batch.groups[i] * intervals + batch.intervals[i];
             entries[size + i] = ((long) SketchKeys.of(batch.values[i]) << COUNT_BITS) | count;
         }
@@ -101,7 +104,7 @@ final class SketchBuffer {
             // Few values that are far apart, such as 0 and a duration.
             Arrays.sort(ofCell, from, to);
             for (int i = from; i < to; i++) {
-                writer.add(key(ofCell[i]), ofCell[i] & Sketch.MAX_COUNT);
+                writer.add(key(ofCell[i]), ofCell[i] & QuantileSketch.MAX_COUNT);
             }
         } else {
             count(ofCell, from, to, lowest, words);
@@ -116,7 +119,7 @@ final class SketchBuffer {
         }
         for (int i = from; i < to; i++) {
             int at = key(ofCell[i]) - lowest;
-            counts[at] += ofCell[i] & Sketch.MAX_COUNT;
+            counts[at] += ofCell[i] & QuantileSketch.MAX_COUNT;
             used[at >>> 6] |= 1L << at;
         }
         for (int w = 0; w < words; w++) {

@@ -8,7 +8,7 @@ import java.util.Arrays;
  * @param cells as {@link ComparedSpans#cells}; -1 for spans that do not count
  * @param weights null if all weights are one
  */
-record SpanCells(int[] cells, double[] weights) implements SpanPlacement {
+record SpanCells(int[] cells, double[] weights) implements SpanCellMapping {
 
     /** The cells of a population in which no span occurs twice. */
     static SpanCells of(ComparedSpans spans, int spanCount) {
@@ -45,7 +45,7 @@ record SpanCells(int[] cells, double[] weights) implements SpanPlacement {
     }
 
     @Override
-    public void addTo(KeyedCells to, int[] owners, int[] rows, int[] keys, int count) {
+    public void addTo(DenseValueCounts to, int[] owners, int[] rows, int[] keys, int count) {
         double[] counts = to.counts();
         int width = to.width();
         for (int i = 0; i < count; i++) {

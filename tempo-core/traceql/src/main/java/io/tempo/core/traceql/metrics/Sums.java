@@ -11,16 +11,16 @@ import java.io.IOException;
  */
 final class Sums extends Accumulator {
 
-    private final Grid sums;
-    private final Grid lost;
-    private final Grid weights;
+    private final IntervalMatrix sums;
+    private final IntervalMatrix lost;
+    private final IntervalMatrix weights;
     private final int intervals;
 
     Sums(int intervals, SeriesMemory memory) {
         this.intervals = intervals;
-        this.sums = new Grid(intervals, 0, memory);
-        this.lost = new Grid(intervals, 0, memory);
-        this.weights = new Grid(intervals, 0, memory);
+        this.sums = new IntervalMatrix(intervals, 0, memory);
+        this.lost = new IntervalMatrix(intervals, 0, memory);
+        this.weights = new IntervalMatrix(intervals, 0, memory);
     }
 
     @Override

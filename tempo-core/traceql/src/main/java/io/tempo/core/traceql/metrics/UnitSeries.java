@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** What some tables contribute to the series of one {@link MetricsUnit}. For one thread. */
+/** What some tables contribute to the series of one {@link MetricsSubquery}. For one thread. */
 abstract sealed class UnitSeries permits GroupedSeries, ComparedSeries {
 
     /** Adds what a table contributes; only one table is ever added this way, to nothing. */

@@ -12,11 +12,11 @@
  * <p>The main groups of classes, each with the one to read first:
  *
  * <ul>
- *   <li>A pass over a table: {@code GroupedRun}, with {@code SpanFeed}, {@code GroupIds} and
+ *   <li>A pass over a table: {@code GroupedAggregationPass}, with {@code MatchingSpanBatches}, {@code GroupIds} and
  *       {@code Sampling}.
  *   <li>What functions add up: {@code Accumulator}, with {@code Counts}, {@code Sums},
- *       {@code Extremes}, {@code Buckets} and {@code Sketches}.
- *   <li>Comparing two sets of spans: {@code ComparedRun}, with {@code FlatComparison} and
+ *       {@code Extremes}, {@code Log2Histogram} and {@code QuantileSketches}.
+ *   <li>Comparing two sets of spans: {@code ComparePass}, with {@code FlatTableCompare} and
  *       {@code ComparedSeries}.
  *   <li>Making the answer: {@code GroupedFinish}, with {@code SeriesMath}, {@code PostStages} and
  *       {@code ExemplarSet}.

@@ -84,7 +84,7 @@ class SamplingTest {
         int seeds = 20_000;
         double[] weight = new double[items];
         for (int seed = 0; seed < seeds; seed++) {
-            Sampler sampler = new Sampler(rowLength, seed * 1_000_003L);
+            StratifiedRowSampler sampler = new StratifiedRowSampler(rowLength, seed * 1_000_003L);
             double total = 0;
             for (int item = 0; item < items; item++) {
                 if (sampler.add(item) || item == items - 1) {

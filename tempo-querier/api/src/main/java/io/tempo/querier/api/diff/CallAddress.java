@@ -1,8 +1,8 @@
 package io.tempo.querier.api.diff;
 
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.core.model.Conventions;
-import io.tempo.core.names.Address;
+import io.tempo.core.model.SemanticConventions;
+import io.tempo.core.names.NetworkAddress;
 import io.tempo.core.otlp.KeyValues;
 
 import java.util.regex.Matcher;
@@ -36,9 +36,10 @@ record CallAddress(String host, String port, String path) {
                 && span.getKind() != Span.SpanKind.SPAN_KIND_PRODUCER) {
             return NONE;
         }
-        Matcher url = Conventions.URL_PARTS.matcher(first(span, "", "url.full", "http.url"));
+        Matcher url =
+                SemanticConventions.URL_PARTS.matcher(first(span, "", "url.full", "http.url"));
         boolean hasUrl = url.lookingAt();
-        Address usual = Address.parse(hasUrl ? url.group(1) : "");
+        NetworkAddress usual = NetworkAddress.parse(hasUrl ? url.group(1) : "");
         String path =
                 hasUrl ? url.group(2) : first(span, "", "url.path", "messaging.destination.name");
         String host = first(span, usual.host(), "server.address", "net.peer.name");

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
-import io.tempo.querier.api.diff.TraceTree.Node;
+import io.tempo.querier.api.diff.DiffSpanTree.Node;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;

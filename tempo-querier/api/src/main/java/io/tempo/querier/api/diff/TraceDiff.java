@@ -7,7 +7,7 @@ import com.google.common.graph.Traverser;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.querier.api.diff.TraceTree.Node;
+import io.tempo.querier.api.diff.DiffSpanTree.Node;
 import io.tempo.querier.json.AttributeJson;
 
 import java.util.ArrayDeque;
@@ -33,8 +33,8 @@ import java.util.TreeSet;
  * @param added spans that only the other trace has
  */
 record TraceDiff(
-        TraceTree base,
-        TraceTree compare,
+        DiffSpanTree base,
+        DiffSpanTree compare,
         List<Match> matches,
         List<Node> removed,
         List<Node> added) {
@@ -50,8 +50,8 @@ record TraceDiff(
     static TraceDiff of(List<ResourceSpans> base, List<ResourceSpans> compare) {
         TraceDiff diff =
                 new TraceDiff(
-                        TraceTree.of(base),
-                        TraceTree.of(compare),
+                        DiffSpanTree.of(base),
+                        DiffSpanTree.of(compare),
                         new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>());

@@ -14,7 +14,7 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanTable;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SemanticConventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
@@ -183,7 +183,7 @@ public final class TraceOperations {
         AttributeColumns attributes = columns.spanAttributes;
         return IntStream.range(attributes.start()[span], attributes.start()[span + 1])
                 .anyMatch(entry ->
-                        Conventions.STATEMENT.contains(
+                        SemanticConventions.STATEMENT.contains(
                                 columns.strings.text(attributes.key()[entry])));
     }
 

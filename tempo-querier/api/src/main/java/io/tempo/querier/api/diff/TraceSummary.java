@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.querier.api.diff.TraceTree.Node;
+import io.tempo.querier.api.diff.DiffSpanTree.Node;
 
 import java.util.Map;
 import java.util.TreeMap;
@@ -71,8 +71,8 @@ final class TraceSummary {
     }
 
     private ObjectNode json(String baseId, String compareId, String version) {
-        TraceTree base = diff.base();
-        TraceTree compare = diff.compare();
+        DiffSpanTree base = diff.base();
+        DiffSpanTree compare = diff.compare();
         ObjectNode root = JSON.objectNode();
         root.put("version", version);
         trace(root.putObject("base"), baseId, base);
@@ -128,7 +128,7 @@ final class TraceSummary {
                 });
     }
 
-    private static void trace(ObjectNode node, String id, TraceTree tree) {
+    private static void trace(ObjectNode node, String id, DiffSpanTree tree) {
         Node root = tree.roots().getFirst();
         node.put("traceId", id)
                 .put("rootService", root.service())

@@ -86,7 +86,7 @@ public final class McpServer<C> {
             String method = request.path("method").asText();
             JsonNode params = request.path("params");
             // A client that has not negotiated yet may name any revision.
-            if (!method.equals("initialize") && !StatelessRevision.isNamedIn(params)) {
+            if (!method.equals("initialize") && !StatelessRequestValidator.isNamedIn(params)) {
                 Optional<Answer> refusal = refuseRevision(id, headers);
                 if (refusal.isPresent()) {
                     return refusal.get();
@@ -98,7 +98,7 @@ public final class McpServer<C> {
             if (method.equals("initialize")) {
                 return new Answer(200, true, envelope(id, "result", initialize(params)));
             }
-            if (StatelessRevision.isUsed(method, params, headers)) {
+            if (StatelessRequestValidator.isUsed(method, params, headers)) {
                 return answerStateless(id, method, params, headers, caller);
             }
             return new Answer(200, false, envelope(id, "result", result(method, params, caller)));
@@ -113,13 +113,13 @@ public final class McpServer<C> {
     }
 
     private static Optional<Answer> refuseRevision(JsonNode id, UnaryOperator<String> headers) {
-        String wanted = headers.apply(StatelessRevision.REVISION_HEADER);
+        String wanted = headers.apply(StatelessRequestValidator.REVISION_HEADER);
         if (wanted == null
-                || wanted.equals(StatelessRevision.REVISION)
+                || wanted.equals(StatelessRequestValidator.REVISION)
                 || REVISIONS.contains(wanted)) {
             return Optional.empty();
         }
-        ArrayNode supported = StatelessRevision.supported();
+        ArrayNode supported = StatelessRequestValidator.supported();
         REVISIONS.forEach(supported::add);
         RpcException error =
                 new RpcException(
@@ -127,7 +127,7 @@ public final class McpServer<C> {
                         "unsupported protocol version %s in the header %s: expected one of %s"
                                 .formatted(
                                         quoted(wanted),
-                                        StatelessRevision.REVISION_HEADER,
+                                        StatelessRequestValidator.REVISION_HEADER,
                                         supported),
                         NODES.objectNode().put("requested", wanted).set("supported", supported));
         return Optional.of(failure(400, id, error));
@@ -136,17 +136,17 @@ public final class McpServer<C> {
     private Answer answerStateless(
             JsonNode id, String method, JsonNode params, UnaryOperator<String> headers, C caller) {
         try {
-            StatelessRevision.check(method, params, headers);
+            StatelessRequestValidator.check(method, params, headers);
         } catch (RpcException e) {
             return failure(400, id, e);
         }
         try {
             ObjectNode result = result(method, params, caller);
-            StatelessRevision.complete(method, result, serverInfo());
+            StatelessRequestValidator.complete(method, result, serverInfo());
             return new Answer(200, false, envelope(id, "result", result));
         } catch (RpcException e) {
             int status = e.code() == RpcException.UNKNOWN_METHOD ? 404 : 200;
-            return failure(status, id, StatelessRevision.recoded(e));
+            return failure(status, id, StatelessRequestValidator.recoded(e));
         }
     }
 
@@ -169,7 +169,7 @@ public final class McpServer<C> {
     private ObjectNode result(String method, JsonNode params, C caller) throws RpcException {
         return switch (method) {
             case "server/discover" ->
-                    description().set("supportedVersions", StatelessRevision.supported());
+                    description().set("supportedVersions", StatelessRequestValidator.supported());
             case "ping" -> NODES.objectNode();
             case "tools/list" -> listTools();
             case "tools/call" -> callTool(params, caller);

@@ -79,12 +79,12 @@ public record Tool<C>(String name, String description, List<Argument> arguments,
         }
 
         /**
-         * An answer in JSON, shortened to a size as {@link AnswerLimit} does.
+         * An answer in JSON, shortened to a size as {@link ResponseTruncator} does.
          *
          * @param advice how to ask for what is left out
          */
         public static Content json(String type, ObjectNode answer, int maxBytes, String advice) {
-            return new Content(type, "json", AnswerLimit.apply(answer, maxBytes, advice).toString());
+            return new Content(type, "json", ResponseTruncator.apply(answer, maxBytes, advice).toString());
         }
     }
 }

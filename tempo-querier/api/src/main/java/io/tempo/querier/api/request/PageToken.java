@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.tempo.core.jobs.PageTokenMessage;
 import io.tempo.querier.frontend.SearchPage;
-import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.PositionCodec;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ public record PageToken(int question, TimeWindow window, SearchPage page) {
         SearchPage page =
                 new SearchPage(
                         message.hasAfter()
-                                ? Optional.of(Positions.decode(message.getAfter()))
+                                ? Optional.of(PositionCodec.decode(message.getAfter()))
                                 : Optional.empty(),
                         shown);
         return new PageToken(message.getQuestion(), new TimeWindow(start, end), page);
@@ -83,7 +83,7 @@ public record PageToken(int question, TimeWindow window, SearchPage page) {
                         .setQuestion(question)
                         .setStartSeconds((int) window.startSeconds())
                         .setEndSeconds((int) window.endSeconds());
-        page.after().map(Positions::encode).ifPresent(message::setAfter);
+        page.after().map(PositionCodec::encode).ifPresent(message::setAfter);
         page.shown()
                 .forEach(
                         shown -> message.addShown(shown.hash()).addLowestRanks(shown.lowestRank()));

@@ -3,7 +3,7 @@ package io.tempo.querier.api.request;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.config.QueryFrontendConfig;
@@ -59,7 +59,7 @@ public record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDe
     }
 
     /**
-     * The trace with only the spans that are kept, and all log records for {@link LogRecordForm};
+     * The trace with only the spans that are kept, and all log records for {@link LogRecordFormat};
      * empty if all spans are kept.
      */
     public Optional<TracesData> apply(TracesData trace) {
@@ -70,7 +70,7 @@ public record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDe
         addAncestors(keep, parents, matches);
         addDescendants(keep, parents, matches);
         IntStream.range(0, columns.spanCount)
-                .filter(span -> LoggedExceptions.isSpan(columns, span))
+                .filter(span -> LogRecordSpans.isSpan(columns, span))
                 .forEach(keep::set);
         if (keep.cardinality() == columns.spanCount) {
             return Optional.empty();

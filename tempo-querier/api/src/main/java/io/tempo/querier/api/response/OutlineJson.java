@@ -18,10 +18,10 @@ import java.util.function.IntConsumer;
 public final class OutlineJson {
 
     private final TraceOutline outline;
-    private final PieceWriter pieces;
-    private final StringBuilder json = new StringBuilder(PieceWriter.PIECE + 1024);
+    private final ChunkedResponseWriter pieces;
+    private final StringBuilder json = new StringBuilder(ChunkedResponseWriter.PIECE + 1024);
 
-    private OutlineJson(TraceOutline outline, PieceWriter pieces) {
+    private OutlineJson(TraceOutline outline, ChunkedResponseWriter pieces) {
         this.outline = outline;
         this.pieces = pieces;
     }
@@ -31,7 +31,8 @@ public final class OutlineJson {
      *
      * @param missing messages about omitted spans
      */
-    public static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
+    public static void write(
+            TraceOutline outline, List<String> missing, ChunkedResponseWriter pieces) {
         new OutlineJson(outline, pieces).write(missing);
     }
 
@@ -81,7 +82,7 @@ public final class OutlineJson {
                 json.append(',');
             }
             write.accept(i);
-            if (json.length() >= PieceWriter.PIECE) {
+            if (json.length() >= ChunkedResponseWriter.PIECE) {
                 send();
             }
         }

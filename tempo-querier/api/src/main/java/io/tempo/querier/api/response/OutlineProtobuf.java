@@ -28,14 +28,15 @@ public final class OutlineProtobuf {
     private static final int LONGEST_NUMBER = 10;
 
     private final TraceOutline outline;
-    private final PieceWriter pieces;
-    private final ByteArrayOutputStream piece = new ByteArrayOutputStream(PieceWriter.PIECE * 2);
+    private final ChunkedResponseWriter pieces;
+    private final ByteArrayOutputStream piece =
+            new ByteArrayOutputStream(ChunkedResponseWriter.PIECE * 2);
     private final CodedOutputStream fields = CodedOutputStream.newInstance(piece);
 
     /** A part of a list, which is prefixed with its length. */
-    private final byte[] numbers = new byte[PieceWriter.PIECE];
+    private final byte[] numbers = new byte[ChunkedResponseWriter.PIECE];
 
-    private OutlineProtobuf(TraceOutline outline, PieceWriter pieces) {
+    private OutlineProtobuf(TraceOutline outline, ChunkedResponseWriter pieces) {
         this.outline = outline;
         this.pieces = pieces;
     }
@@ -45,7 +46,8 @@ public final class OutlineProtobuf {
      *
      * @param missing messages about omitted spans
      */
-    public static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
+    public static void write(
+            TraceOutline outline, List<String> missing, ChunkedResponseWriter pieces) {
         try {
             new OutlineProtobuf(outline, pieces).write(missing);
         } catch (IOException e) {
@@ -124,7 +126,7 @@ public final class OutlineProtobuf {
 
     private void sendIfLarge() throws IOException {
         fields.flush();
-        if (piece.size() >= PieceWriter.PIECE) {
+        if (piece.size() >= ChunkedResponseWriter.PIECE) {
             send();
         }
     }

@@ -1,7 +1,7 @@
 package io.tempo.querier.api.text;
 
-import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
-import static io.tempo.querier.api.text.TypedComparison.STRING;
+import static io.tempo.querier.api.text.FreeTextComparison.KEY_AND_OPERATOR;
+import static io.tempo.querier.api.text.FreeTextComparison.STRING;
 
 import io.tempo.core.traceql.FieldExpression.Attribute;
 
@@ -65,10 +65,10 @@ final class ColonFilters {
         // The file in "event.js:12" is a valid attribute in TraceQL.
         boolean isUnknown =
                 !key.equals("span.kind")
-                        && TypedComparison.parseField(key)
+                        && FreeTextComparison.parseField(key)
                                 .filter(field ->
                                         field instanceof Attribute named && !known.has(named))
                                 .isPresent();
-        return !isUnknown && new TypedComparison(key, "=", value).condition(known).isPresent();
+        return !isUnknown && new FreeTextComparison(key, "=", value).condition(known).isPresent();
     }
 }

@@ -1,6 +1,6 @@
 package io.tempo.querier.api.text;
 
-import io.tempo.core.config.schema.Spelling;
+import io.tempo.core.config.schema.SpellingSuggestions;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
@@ -94,7 +94,7 @@ public final class KnownAttributes {
                 .sorted(Comparator.comparingInt(known -> Math.abs(known.length() - key.length())))
                 .forEach(keys::add);
         if (key.length() <= MAX_SPELLED_LENGTH) {
-            Spelling.nearest(key, scopesByKey.keySet()).ifPresent(keys::add);
+            SpellingSuggestions.nearest(key, scopesByKey.keySet()).ifPresent(keys::add);
         }
         return keys.stream().flatMap(known -> field(known).stream()).limit(MAX_SIMILAR).toList();
     }

@@ -1,7 +1,7 @@
 package io.tempo.querier.api.text;
 
-import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
-import static io.tempo.querier.api.text.TypedComparison.STRING;
+import static io.tempo.querier.api.text.FreeTextComparison.KEY_AND_OPERATOR;
+import static io.tempo.querier.api.text.FreeTextComparison.STRING;
 
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
@@ -82,7 +82,7 @@ record Negations(List<String> conditions, String rest) {
                 negated =
                         term.group(1) == null
                                 ? Optional.empty()
-                                : TypedComparison.of(term)
+                                : FreeTextComparison.of(term)
                                         .opposite()
                                         .flatMap(one -> one.condition(known));
             }

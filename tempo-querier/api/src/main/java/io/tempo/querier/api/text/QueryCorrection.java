@@ -1,7 +1,7 @@
 package io.tempo.querier.api.text;
 
-import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
-import static io.tempo.querier.api.text.TypedComparison.STRING;
+import static io.tempo.querier.api.text.FreeTextComparison.KEY_AND_OPERATOR;
+import static io.tempo.querier.api.text.FreeTextComparison.STRING;
 
 import io.tempo.core.traceql.TraceQl;
 
@@ -40,12 +40,12 @@ public final class QueryCorrection {
 
     /** Whether {@link #of} may need the names of attributes for a query. */
     public static boolean needsAttributes(String query) {
-        return query.length() <= TypedText.MAX_ANALYSED_LENGTH && !TraceQl.isValid(query);
+        return query.length() <= FreeTextTranslator.MAX_ANALYSED_LENGTH && !TraceQl.isValid(query);
     }
 
     /** The valid query that was probably meant; empty if there is nothing to correct. */
     public static Optional<String> of(String query, KnownAttributes known) {
-        if (query.length() > TypedText.MAX_ANALYSED_LENGTH) {
+        if (query.length() > FreeTextTranslator.MAX_ANALYSED_LENGTH) {
             return Optional.empty();
         }
         boolean isValid = TraceQl.isValid(query);
@@ -59,7 +59,7 @@ public final class QueryCorrection {
             } else if (!isValid && text.matches("(?i)and|or")) {
                 text = text.equalsIgnoreCase("or") ? "||" : "&&";
             } else if (inFilter && part.group(1) != null) {
-                TypedComparison comparison = TypedComparison.of(part);
+                FreeTextComparison comparison = FreeTextComparison.of(part);
                 if (comparison.lacksUnit() || !(isValid || TraceQl.isValid("{" + text + "}"))) {
                     text = comparison.condition(known).or(comparison::unscoped).orElse(text);
                 }

@@ -143,6 +143,6 @@ public record TraceIdText(String digits, boolean isCertain) {
 
     /** The query for spans that have the digits in some field. */
     public String wordQuery() {
-        return QueryText.filter(List.of(QueryText.words(digits)));
+        return QueryFormatter.filter(List.of(QueryFormatter.words(digits)));
     }
 }

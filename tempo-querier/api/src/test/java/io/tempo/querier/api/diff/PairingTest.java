@@ -40,7 +40,7 @@ class PairingTest {
         assertThat(diff.matches())
                 .as(name)
                 .allSatisfy(match -> assertThat(match.base().id()).isEqualTo(match.compare().id()));
-        List<String> added = diff.added().stream().map(TraceTree.Node::id).toList();
+        List<String> added = diff.added().stream().map(DiffSpanTree.Node::id).toList();
         assertThat(diff.removed()).as(name).noneMatch(node -> added.contains(node.id()));
     }
 

@@ -47,7 +47,7 @@ public final class IncidentAlerts implements AutoCloseable {
     private final Severity minSeverity;
     private final Clock clock;
     private final PeriodicTask polling;
-    private final List<Delivery> deliveries;
+    private final List<AlertSender> deliveries;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
     /** The starts of the alerts that fired in the Alertmanagers before the first round. */
@@ -61,7 +61,8 @@ public final class IncidentAlerts implements AutoCloseable {
     /** Searches a tenant's faults up to the present. Blocks, and fails as any query does. */
     @FunctionalInterface
     interface Search {
-        Poll poll(TenantId tenant, Instant now, Severity minSeverity) throws InterruptedException;
+        IncidentPollResult poll(TenantId tenant, Instant now, Severity minSeverity)
+                throws InterruptedException;
     }
 
     /**
@@ -109,8 +110,8 @@ public final class IncidentAlerts implements AutoCloseable {
         minSeverity = Severity.valueOf(config.minSeverity().toUpperCase(Locale.ROOT));
         AlertJson json = new AlertJson(config.externalLabels(), links);
         deliveries =
-                Alertmanager.allOf(config).stream()
-                        .map(one -> new Delivery(one, alerts.values(), json, clock, metrics))
+                AlertmanagerClient.allOf(config).stream()
+                        .map(one -> new AlertSender(one, alerts.values(), json, clock, metrics))
                         .toList();
         polling =
                 new PeriodicTask(
@@ -127,7 +128,7 @@ public final class IncidentAlerts implements AutoCloseable {
      */
     public static void check(AlertmanagerConfig config) throws IOException {
         var _ = new AlertJson(config.externalLabels(), Optional::empty);
-        Alertmanager.allOf(config).forEach(Alertmanager::close);
+        AlertmanagerClient.allOf(config).forEach(AlertmanagerClient::close);
     }
 
     /** Starts polling once in each interval. The first poll happens after one interval. */
@@ -197,7 +198,7 @@ public final class IncidentAlerts implements AutoCloseable {
         TenantAlerts own =
                 alerts.computeIfAbsent(
                         tenant, _ -> new TenantAlerts(tenant, minSeverity, inherited));
-        Poll poll = search.poll(tenant, clock.instant(), minSeverity);
+        IncidentPollResult poll = search.poll(tenant, clock.instant(), minSeverity);
         // Send a new alert now, without waiting for the polls of other tenants.
         if (own.update(poll, clock.instant())) {
             wakeDeliveries();
@@ -236,6 +237,6 @@ public final class IncidentAlerts implements AutoCloseable {
     @Override
     public void close() {
         polling.close();
-        deliveries.forEach(Delivery::close);
+        deliveries.forEach(AlertSender::close);
     }
 }

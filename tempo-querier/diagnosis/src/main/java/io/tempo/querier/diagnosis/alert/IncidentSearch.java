@@ -2,14 +2,14 @@ package io.tempo.querier.diagnosis.alert;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.Severity;
-import io.tempo.querier.diagnosis.requests.SettledReport;
+import io.tempo.querier.diagnosis.requests.FactReadinessReport;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.context.Caller;
-import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.ExplainListener;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
 
@@ -36,13 +36,14 @@ final class IncidentSearch implements IncidentAlerts.Search {
     }
 
     @Override
-    public Poll poll(TenantId tenant, Instant now, Severity minSeverity)
+    public IncidentPollResult poll(TenantId tenant, Instant now, Severity minSeverity)
             throws InterruptedException {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         Caller caller = new Caller(List.of(tenant), () -> false, answered);
         try {
             return frontend.withSubqueries(
-                    new QueryContext(caller, Operation.SEARCH, "{ }", TIMEOUT, Explanation.NONE),
+                    new QueryContext(
+                            caller, Operation.SEARCH, "{ }", TIMEOUT, ExplainListener.NONE),
                     queries ->
                             poll(
                                     new DiagnosisSession(queries, now, ReadBudget.DEFAULT, false),
@@ -54,13 +55,15 @@ final class IncidentSearch implements IncidentAlerts.Search {
         }
     }
 
-    static Poll poll(DiagnosisSession session, Duration endCutoff, Severity minSeverity)
+    static IncidentPollResult poll(
+            DiagnosisSession session, Duration endCutoff, Severity minSeverity)
             throws InterruptedException {
         long end =
                 Math.min(
-                        SettledReport.of(session).endUnixMs() / 1000,
+                        FactReadinessReport.of(session).endUnixMs() / 1000,
                         session.now().minus(endCutoff).getEpochSecond());
         DiagnosisFilter range = DiagnosisFilter.of("", end - TenantAlerts.RANGE.toSeconds(), end);
-        return new Poll(Incidents.states(session, range, minSeverity), session.unreadable());
+        return new IncidentPollResult(
+                IncidentFinder.states(session, range, minSeverity), session.unreadable());
     }
 }

@@ -6,8 +6,8 @@ import com.google.common.collect.Maps;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.incident.FaultState;
 import io.tempo.querier.diagnosis.incident.FaultState.Phase;
+import io.tempo.querier.diagnosis.incident.IncidentFinder;
 import io.tempo.querier.diagnosis.incident.IncidentKind;
-import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.incident.Severity;
 
 import java.time.Duration;
@@ -32,7 +32,7 @@ final class TenantAlerts {
      * An alert outlasts its fault by this long, like Prometheus' {@code keep_firing_for}. That is
      * the longest gap before a recurrence, and the time to detect one.
      */
-    static final Duration HOLD = Incidents.RECURRENCE.plusMinutes(2);
+    static final Duration HOLD = IncidentFinder.RECURRENCE.plusMinutes(2);
 
     /** Alertmanager's manual asks clients to repeat a resolved alert for this long. */
     static final Duration END_REPEATED = Duration.ofMinutes(5);
@@ -92,7 +92,7 @@ final class TenantAlerts {
      * Updates the alerts from a search, and returns whether one has begun to fire. A failed search
      * is not passed, and so changes nothing.
      */
-    synchronized boolean update(Poll poll, Instant now) {
+    synchronized boolean update(IncidentPollResult poll, Instant now) {
         inherited
                 .entrySet()
                 .removeIf(
@@ -125,13 +125,14 @@ final class TenantAlerts {
      * Continues an alert from before a restart if its fault is found, and returns whether it is.
      * Otherwise the alert is left to expire, since another installation may have sent it.
      */
-    private boolean adopt(Alert.Labels labels, Instant startsAt, Poll poll, Instant now) {
+    private boolean adopt(
+            Alert.Labels labels, Instant startsAt, IncidentPollResult poll, Instant now) {
         Optional<FaultState> fault = successor(labels, startsAt, poll);
         fault.ifPresent(one -> alerts.put(labels, new Tracked(one, startsAt, now, now.plus(HOLD))));
         return fault.isPresent();
     }
 
-    private boolean counts(FaultState fault, Poll poll, Instant now) {
+    private boolean counts(FaultState fault, IncidentPollResult poll, Instant now) {
         Alert.Labels labels = Alert.Labels.of(tenant, fault);
         boolean isKnown =
                 isFiring(labels, now) && !fault.end().isBefore(alerts.get(labels).startsAt);
@@ -160,7 +161,10 @@ final class TenantAlerts {
      * its own only if it is more severe.
      */
     private void follow(
-            Alert.Labels labels, Poll poll, Map<Alert.Labels, FaultState> found, Instant now) {
+            Alert.Labels labels,
+            IncidentPollResult poll,
+            Map<Alert.Labels, FaultState> found,
+            Instant now) {
         Tracked known = alerts.get(labels);
         Optional<FaultState> successor = successor(labels, known.startsAt, poll);
         if (successor.isPresent()) {
@@ -177,7 +181,7 @@ final class TenantAlerts {
 
     /** Returns the fault that an alert stands for now. */
     private static Optional<FaultState> successor(
-            Alert.Labels labels, Instant startsAt, Poll poll) {
+            Alert.Labels labels, Instant startsAt, IncidentPollResult poll) {
         return poll.faults().stream()
                 .filter(one -> one.environment().equals(labels.environment()))
                 .filter(one ->

@@ -10,7 +10,7 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 import io.tempo.querier.diagnosis.statistics.Trend;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 
@@ -33,7 +33,7 @@ final class AffectedCalls {
     private static final int USUAL_TIME = 8;
 
     private final DiagnosisSession session;
-    private final BadCalls calls;
+    private final SlowOrFailedCalls calls;
 
     private AffectedCalls(DiagnosisSession session, Difference difference, NodeCalls example) {
         this.session = session;
@@ -45,8 +45,9 @@ final class AffectedCalls {
                         - (difference.after() - difference.before()) / 2;
         this.calls =
                 difference.kind() == Difference.Kind.ERRORS
-                        ? BadCalls.failed(operation.service(), operation.name())
-                        : BadCalls.slowerThan(operation.service(), operation.name(), limitMillis);
+                        ? SlowOrFailedCalls.failed(operation.service(), operation.name())
+                        : SlowOrFailedCalls.slowerThan(
+                                operation.service(), operation.name(), limitMillis);
     }
 
     /**
@@ -63,7 +64,7 @@ final class AffectedCalls {
                 .map(visit -> new AffectedCalls(session, difference, visit));
     }
 
-    BadCalls calls() {
+    SlowOrFailedCalls calls() {
         return calls;
     }
 
@@ -96,7 +97,7 @@ final class AffectedCalls {
                         step,
                         Set.of(CountKey.Kind.ERROR));
         Map<CountKey, CountHistogram> counts = session.sums(spec).of(CountKey.Kind.ERROR);
-        Map<ErrorKey, Occurrences> errors =
+        Map<ErrorKey, ErrorFrequencies> errors =
                 Maps.toMap(
                         sides.errors().in(calls.operation()),
                         error ->
@@ -107,7 +108,7 @@ final class AffectedCalls {
                                         all));
         // Indexes merge the rarest errors, of which nothing is then known.
         return errors.values().stream().allMatch(one -> one.count() > 0)
-                && Occurrences.increased(errors).isEmpty()
+                && ErrorFrequencies.increased(errors).isEmpty()
                 && errors.values().stream().anyMatch(one -> one.trend() == Trend.USUAL);
     }
 
@@ -115,7 +116,7 @@ final class AffectedCalls {
      * Compares the last step with only the first half of the earlier calls, so that an outage that
      * began shortly before does not count as usual.
      */
-    private static Occurrences compare(double[] affected, double[] all) {
+    private static ErrorFrequencies compare(double[] affected, double[] all) {
         int now = all.length - 1;
         double half = Arrays.stream(all, 0, now).sum() / 2;
         double calls = 0;
@@ -124,7 +125,7 @@ final class AffectedCalls {
             calls += all[step];
             affectedCalls += affected[step];
         }
-        return new Occurrences(affected[now], all[now], affectedCalls, calls);
+        return new ErrorFrequencies(affected[now], all[now], affectedCalls, calls);
     }
 
     /** Counts the spans that meet a condition in each step, scaled up for sampling. */

@@ -11,7 +11,7 @@ import com.google.common.collect.SetMultimap;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.DependencyNamer;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCall;
@@ -129,7 +129,7 @@ final class CallTree {
                         .flatMap(CallNode::allVisits)
                         .map(calls -> calls.calls().getPeer())
                         .distinct()
-                        .map(Dependencies::atAnyAddress)
+                        .map(DependencyNamer::atAnyAddress)
                         .distinct()
                         .toList();
         String unanswered = "{ " + spans + " && " + CallTarget.unanswered(addresses) + " }";
@@ -196,7 +196,7 @@ final class CallTree {
         return new Call(
                 call.service(),
                 call.name(),
-                maskedPeers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress));
+                maskedPeers.computeIfAbsent(call.peer(), DependencyNamer::atAnyAddress));
     }
 
     /**

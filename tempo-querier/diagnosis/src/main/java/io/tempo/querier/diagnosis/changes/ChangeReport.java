@@ -17,14 +17,15 @@ import java.util.List;
  * @param values the attribute values in the operations of the top three findings; empty unless they
  *     were requested
  * @param attributePlan null if attributes were read. Otherwise {@code attributes}, {@code values}
- *     and {@link Finding#shared} are empty, and this is the {@link AttributePlan} for reading them
+ *     and {@link Finding#shared} are empty, and this is the {@link AttributeComparisonPlan} for
+ *     reading them
  * @param tree the merged call tree of both samples, in depth-first order
  */
 public record ChangeReport(
         List<Finding> findings,
         int omittedFindings,
         List<ChangedError> errors,
-        Runs runs,
+        AppRuns runs,
         List<ErrorImpact.Field> attributes,
         List<OperationValues> values,
         String attributePlan,

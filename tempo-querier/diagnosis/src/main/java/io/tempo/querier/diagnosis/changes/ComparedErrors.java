@@ -11,10 +11,10 @@ import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.facts.Count;
 import io.tempo.querier.facts.ErrorCounts;
+import io.tempo.querier.facts.EstimatedCount;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -22,8 +22,8 @@ import java.util.Set;
 
 /** Compares each error group by itself between the sides, from the counts of all their traces. */
 final class ComparedErrors {
-    private final Table<Operation, ErrorKey, Count> now;
-    private final Table<Operation, ErrorKey, Count> before;
+    private final Table<Operation, ErrorKey, EstimatedCount> now;
+    private final Table<Operation, ErrorKey, EstimatedCount> before;
 
     /** Null if the baseline's counts include those of the current traces, and so are no use. */
     private final ErrorCounts baseline;
@@ -41,12 +41,12 @@ final class ComparedErrors {
                 includesCurrent ? 1 : Math.min(storedShareOf(current), storedShareOf(baseline));
     }
 
-    private static Table<Operation, ErrorKey, Count> byOperation(ErrorCounts errors) {
-        Table<Operation, ErrorKey, Count> table = HashBasedTable.create();
+    private static Table<Operation, ErrorKey, EstimatedCount> byOperation(ErrorCounts errors) {
+        Table<Operation, ErrorKey, EstimatedCount> table = HashBasedTable.create();
         errors.tallies()
                 .forEach((key, tally) ->
                         table.row(new Operation(key.error().service(), key.error().operation()))
-                                .merge(key.error(), tally.requests(), Count::plus));
+                                .merge(key.error(), tally.requests(), EstimatedCount::plus));
         return table;
     }
 
@@ -64,21 +64,23 @@ final class ComparedErrors {
      * Returns the errors of an operation that are new or growing. There are none unless the
      * operation has several, since {@link ErrorShares} then judges the only one.
      */
-    Map<ErrorKey, Occurrences> increasedIn(OperationNodes nodes) {
+    Map<ErrorKey, ErrorFrequencies> increasedIn(OperationNodes nodes) {
         Operation operation =
                 new Operation(
                         nodes.first().operation().service(), nodes.first().operation().name());
         Set<ErrorKey> errors = in(operation);
-        Map<ErrorKey, Occurrences> increased = new HashMap<>();
+        Map<ErrorKey, ErrorFrequencies> increased = new HashMap<>();
         if (errors.size() > 1 && baseline != null) {
             double requests = requests(nodes, CURRENT);
             double baselineRequests = requests(nodes, BASELINE);
             for (ErrorKey error : errors) {
-                Occurrences counts =
-                        new Occurrences(
+                ErrorFrequencies counts =
+                        new ErrorFrequencies(
                                 now.get(operation, error).value(),
                                 requests,
-                                before.row(operation).getOrDefault(error, Count.NONE).value(),
+                                before.row(operation)
+                                        .getOrDefault(error, EstimatedCount.NONE)
+                                        .value(),
                                 baselineRequests,
                                 storedShare);
                 if (counts.trend().isIncrease() && !baseline.isFolded(error)) {

@@ -26,7 +26,7 @@ record ComparedSamples(
         DiagnosisSession session,
         SampledRequests now,
         SampledRequests before,
-        CountedCalls counts,
+        CallCountComparison counts,
         ComparedErrors errors) {
     /** What must be counted for both the current traces and the baseline. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
@@ -42,7 +42,7 @@ record ComparedSamples(
                 current.session(),
                 now,
                 before,
-                new CountedCalls(now, before),
+                new CallCountComparison(now, before),
                 new ComparedErrors(current, baseline));
     }
 

@@ -3,9 +3,9 @@ package io.tempo.querier.diagnosis.changes;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.errors.AttributeFrequencies;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ExamplePaths;
-import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.plan.ReadBudget;
@@ -50,7 +50,7 @@ final class DifferingAttributes {
                 paths.search(
                         sides.current().overlaps(sides.baseline()) ? earlier.without(now) : earlier,
                         sides.baseline());
-        return FieldShares.distinctive(paths.fields(), current, baseline)
+        return AttributeFrequencies.distinctive(paths.fields(), current, baseline)
                 .limit(MAX_FIELDS)
                 .toList();
     }

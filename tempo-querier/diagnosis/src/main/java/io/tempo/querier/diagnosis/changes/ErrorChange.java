@@ -4,8 +4,8 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.core.cause.TraceOutcome;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -39,14 +39,14 @@ final class ErrorChange {
      * from {@link OperationNodes#pooled}.
      */
     static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
-        Map<ErrorKey, Occurrences> increased = sides.errors().increasedIn(operation);
+        Map<ErrorKey, ErrorFrequencies> increased = sides.errors().increasedIn(operation);
         Predicate<NodeCalls> hasIncreased =
                 calls -> ComparedErrors.beganIn(calls, increased.keySet());
         return ErrorShares.of(operation, sides)
                 .map(shares -> difference(shares, hasIncreased, ""))
                 .or(() ->
                         increased.values().stream()
-                                .reduce(Occurrences::plus)
+                                .reduce(ErrorFrequencies::plus)
                                 .flatMap(counts ->
                                         ErrorShares.ofSome(operation, counts, hasIncreased))
                                 .map(shares ->
@@ -106,15 +106,17 @@ final class ErrorChange {
     }
 
     private static boolean isRefused(NodeCalls calls) {
-        return calls.isCause() && calls.request().outcome() == Outcome.REFUSED;
+        return calls.isCause() && calls.request().outcome() == TraceOutcome.REFUSED;
     }
 
     private static String verb(NodeCalls error) {
-        Outcome outcome = error.request().outcome();
-        if (error.isCause() && outcome != Outcome.FAILED && outcome != Outcome.BACKGROUND) {
+        TraceOutcome outcome = error.request().outcome();
+        if (error.isCause()
+                && outcome != TraceOutcome.FAILED
+                && outcome != TraceOutcome.BACKGROUND) {
             return " " + outcome.word();
         }
         return (error.calls().getTimedOut() ? " timed out" : " failed")
-                + (outcome == Outcome.HANDLED ? " (handled)" : "");
+                + (outcome == TraceOutcome.HANDLED ? " (handled)" : "");
     }
 }

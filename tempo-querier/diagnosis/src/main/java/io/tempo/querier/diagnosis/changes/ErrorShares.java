@@ -3,9 +3,9 @@ package io.tempo.querier.diagnosis.changes;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
-import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
-import io.tempo.querier.diagnosis.changes.CountedCalls.Calls;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.changes.CallCountComparison.Both;
+import io.tempo.querier.diagnosis.changes.CallCountComparison.Calls;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -103,7 +103,7 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
      * @param hasOne tests sampled calls for these errors
      */
     static Optional<ErrorShares> ofSome(
-            OperationNodes operation, Occurrences counts, Predicate<NodeCalls> hasOne) {
+            OperationNodes operation, ErrorFrequencies counts, Predicate<NodeCalls> hasOne) {
         OperationNodes nodes =
                 operation.where(node -> node.isOnBothSides(RankSumStatistic.MIN_VALUES));
         double before = counts.baselineCount() / counts.baselineRequests();

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.changes;
 
-import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
@@ -90,7 +90,7 @@ record NodeCalls(
      * the trace does not show how the request ended.
      */
     boolean mayHarm() {
-        return isCause() || (isOrigin() && request.outcome() == Outcome.UNDECIDED);
+        return isCause() || (isOrigin() && request.outcome() == TraceOutcome.UNDECIDED);
     }
 
     int count() {

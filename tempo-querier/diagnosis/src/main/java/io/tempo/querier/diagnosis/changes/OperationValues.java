@@ -15,9 +15,9 @@ import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.changes.AttributePlan.Counted;
-import io.tempo.querier.diagnosis.changes.AttributePlan.Group;
-import io.tempo.querier.diagnosis.errors.FieldShares;
+import io.tempo.querier.diagnosis.changes.AttributeComparisonPlan.Counted;
+import io.tempo.querier.diagnosis.changes.AttributeComparisonPlan.Group;
+import io.tempo.querier.diagnosis.errors.AttributeFrequencies;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.plan.ReadBudget;
@@ -219,7 +219,7 @@ public record OperationValues(
 
     private static Value valueOf(KeyValue label, long spans) {
         AnyValue value = label.getValue();
-        String text = FieldShares.textOf(value);
+        String text = AttributeFrequencies.textOf(value);
         boolean isKeyword = label.getKey().matches("(span:)?(kind|status)");
         return new Value(
                 text,

@@ -6,7 +6,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
+import io.tempo.querier.diagnosis.changes.CallCountComparison.Both;
 import io.tempo.querier.diagnosis.changes.Difference.Kind;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.facts.ReportNumbers;
@@ -46,7 +46,7 @@ final class RequestRates {
             Optional<Both> counted =
                     sides.counts()
                             .of(root)
-                            .map(CountedCalls.Calls::spans)
+                            .map(CallCountComparison.Calls::spans)
                             .filter(spans -> spans.before() + spans.now() > 0);
             double later = counted.map(Both::now).orElse(root.totalRequests(CURRENT));
             double earlier = counted.map(Both::before).orElse(root.totalRequests(BASELINE));

@@ -6,7 +6,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.Sets;
 
-import io.tempo.core.names.Statements;
+import io.tempo.core.names.SqlStatementNamer;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.querier.diagnosis.WeightedTrace;
 
@@ -54,7 +54,7 @@ final class RewrittenSql {
             Collection<WeightedTrace> baseline,
             Function<TraceCall, String> peerOf) {
         Map<String, Boolean> areSql = new HashMap<>();
-        Predicate<String> isSql = name -> areSql.computeIfAbsent(name, Statements::isIn);
+        Predicate<String> isSql = name -> areSql.computeIfAbsent(name, SqlStatementNamer::isIn);
         Set<Use> now = usesIn(current, isSql, peerOf);
         Set<Use> before = usesIn(baseline, isSql, peerOf);
         for (Pattern likeness : List.of(VERB, VERB_AND_TABLE)) {
@@ -122,7 +122,7 @@ final class RewrittenSql {
                 && lost.operation().peer().equals(added.operation().peer())
                 && !verb.isEmpty()
                 && verb.equals(kindOf(lost.operation().name(), SQL_VERB))
-                && !TimeChange.isFarSlower(node, added.deltaMillis(), -lost.deltaMillis());
+                && !DurationChange.isFarSlower(node, added.deltaMillis(), -lost.deltaMillis());
     }
 
     private static Set<Use> usesIn(

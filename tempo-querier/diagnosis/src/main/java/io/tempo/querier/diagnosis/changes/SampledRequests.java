@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.changes;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toCollection;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
@@ -14,7 +14,7 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.diagnosis.traces.StratifiedSampler;
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.EstimatedCount;
 import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Collection;
@@ -59,7 +59,9 @@ final class SampledRequests {
         double stored = all.stream().mapToDouble(WeightedTrace::stored).sum();
         OptionalLong counted =
                 isWhole ? filteredTraces.marked().exactTraces() : OptionalLong.empty();
-        storedTraces = counted.orElse(Count.of(stored, Math.round(stored) <= all.size()).rounded());
+        storedTraces =
+                counted.orElse(
+                        EstimatedCount.of(stored, Math.round(stored) <= all.size()).rounded());
         boolean isWeighted = all.stream().anyMatch(one -> one.details().adjustedCount() > 1);
         size =
                 isWeighted
@@ -84,7 +86,7 @@ final class SampledRequests {
                 .countTable()
                 .of(CountKey.Kind.REQUEST)
                 .forEach((key, histogram) ->
-                        counts[key.outcome() == Outcome.FAILED ? 1 : 0] +=
+                        counts[key.outcome() == TraceOutcome.FAILED ? 1 : 0] +=
                                 key.adjustedCount() * (double) histogram.count());
         // The count of requests can be zero although traces were sampled: a long job belongs to the
         // sample by its end, but to the requests by its start.
@@ -93,7 +95,7 @@ final class SampledRequests {
 
     private double drawnFailures() {
         return traces.stream()
-                        .filter(one -> one.outcome() == Outcome.FAILED)
+                        .filter(one -> one.outcome() == TraceOutcome.FAILED)
                         .mapToDouble(WeightedTrace::weight)
                         .sum()
                 / Math.max(1, requests());

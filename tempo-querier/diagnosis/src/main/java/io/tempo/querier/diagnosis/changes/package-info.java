@@ -1,5 +1,5 @@
 /**
  * Finds what differs between the current traces and a baseline, by comparing their call trees. Read
- * {@link io.tempo.querier.diagnosis.changes.Changes} first.
+ * {@link io.tempo.querier.diagnosis.changes.ChangeAnalyzer} first.
  */
 package io.tempo.querier.diagnosis.changes;

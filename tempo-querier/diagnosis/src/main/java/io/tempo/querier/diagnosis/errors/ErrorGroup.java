@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.errors;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.OperationNamer;
@@ -11,8 +11,8 @@ import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.facts.Count;
 import io.tempo.querier.facts.ErrorTally;
+import io.tempo.querier.facts.EstimatedCount;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -69,7 +69,8 @@ final class ErrorGroup {
         // A request has one cause, but counts once for each of its other errors.
         sum.isUnsure =
                 parts.stream().anyMatch(ErrorGroup::isDoubted)
-                        || sum.requests(Outcome.HANDLED) + sum.requests(Outcome.UNDECIDED) > 0;
+                        || sum.requests(TraceOutcome.HANDLED) + sum.requests(TraceOutcome.UNDECIDED)
+                                > 0;
         return sum;
     }
 
@@ -133,7 +134,7 @@ final class ErrorGroup {
         return tally.requests().rounded();
     }
 
-    long requests(Outcome outcome) {
+    long requests(TraceOutcome outcome) {
         return tally.requests(outcome).rounded();
     }
 
@@ -142,7 +143,7 @@ final class ErrorGroup {
      * polls, or it collects the requests that matched no route.
      */
     boolean isNoise() {
-        return lacksRoute() || requests(Outcome.BACKGROUND) == requests();
+        return lacksRoute() || requests(TraceOutcome.BACKGROUND) == requests();
     }
 
     /** Returns the operations in which the error began, the most frequent first. */
@@ -264,12 +265,12 @@ final class ErrorGroup {
                 mostFrequent(ErrorTally.Field.SPAN, List::getLast).getFirst().getKey(),
                 messages.stream().limit(MAX_MESSAGES).toList(),
                 requests(),
-                requests(Outcome.FAILED),
-                requests(Outcome.REFUSED),
-                requests(Outcome.HANDLED),
-                requests(Outcome.UNDECIDED),
-                requests(Outcome.CANCELLED),
-                requests(Outcome.BACKGROUND),
+                requests(TraceOutcome.FAILED),
+                requests(TraceOutcome.REFUSED),
+                requests(TraceOutcome.HANDLED),
+                requests(TraceOutcome.UNDECIDED),
+                requests(TraceOutcome.CANCELLED),
+                requests(TraceOutcome.BACKGROUND),
                 isNoise(),
                 isUnsure,
                 examinedTraces(),
@@ -362,8 +363,8 @@ final class ErrorGroup {
      * looks no more precise than their total.
      */
     private long rounded(double part) {
-        Count all = tally.requests();
-        return new Count(part, all.estimated() * part / all.value()).rounded();
+        EstimatedCount all = tally.requests();
+        return new EstimatedCount(part, all.estimated() * part / all.value()).rounded();
     }
 
     private static ErrorReport.Example example(ErrorTally.Example error) {

@@ -11,7 +11,8 @@ import java.util.List;
  * are numbers of traces.
  *
  * @param failedRequests the requests that failed. The next four fields count the requests that had
- *     an error but did not fail, with one field for each such {@link io.tempo.core.cause.Outcome}
+ *     an error but did not fail, with one field for each such {@link
+ *     io.tempo.core.cause.TraceOutcome}
  * @param backgroundTraces the traces that have errors but are not requests, such as a trace that
  *     consists of one outgoing call or connection
  * @param incompleteRequests requests that are in no group, because the span in which their error

@@ -7,7 +7,7 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 import io.tempo.querier.diagnosis.statistics.Trend;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ErrorCounts;
@@ -161,7 +161,7 @@ final class ErrorTimeline {
             return "growing";
         }
         double stored = Arrays.stream(counts).sum();
-        Trend trend = new Occurrences(stored, since, earlier, quiet + earlierRequests).trend();
+        Trend trend = new ErrorFrequencies(stored, since, earlier, quiet + earlierRequests).trend();
         return trend == Trend.GROWING ? "growing" : "";
     }
 
@@ -177,6 +177,6 @@ final class ErrorTimeline {
             after += requests[++last];
         }
         double seen = Arrays.stream(counts, first, last + 1).sum();
-        return new Occurrences(seen, after, 0, quiet).trend() == Trend.NEW;
+        return new ErrorFrequencies(seen, after, 0, quiet).trend() == Trend.NEW;
     }
 }

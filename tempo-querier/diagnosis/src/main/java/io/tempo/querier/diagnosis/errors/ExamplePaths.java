@@ -51,7 +51,7 @@ public final class ExamplePaths {
      * @param key the name without scope, as search results have it
      * @param text the name with scope, as TraceQL has it
      */
-    record Field(String key, String text, FieldRole role) {}
+    record Field(String key, String text, AttributeRole role) {}
 
     /** Adds the operation in which an error began, in case no example trace shows it. */
     void add(ErrorKey error) {
@@ -111,7 +111,7 @@ public final class ExamplePaths {
             String key = attribute.getKey();
             if (!key.isEmpty()) {
                 String text = new FieldExpression.Attribute(scope, key, Position.NONE).text();
-                FieldRole.of(key)
+                AttributeRole.of(key)
                         .ifPresent(role -> fields.putIfAbsent(key, new Field(key, text, role)));
             }
         }
@@ -140,7 +140,7 @@ public final class ExamplePaths {
 
     /**
      * Returns up to {@link ReadBudget#ATTRIBUTE_FIELDS} of the collected attributes, ordered by
-     * {@link FieldRole}: tenants and users first.
+     * {@link AttributeRole}: tenants and users first.
      */
     public List<Field> fields() {
         return fields.values().stream()

@@ -64,7 +64,7 @@ final class ImpactSearch {
                                 .without(group.members())
                                 .withAny(roots, size),
                         filteredTraces.filter());
-        List<ErrorImpact.Field> fields = FieldShares.compare(paths.fields(), hit, others);
+        List<ErrorImpact.Field> fields = AttributeFrequencies.compare(paths.fields(), hit, others);
         fields.sort(Comparator.comparing(field -> !field.distinctive()));
         SampleSize sample =
                 new SampleSize(hit.size(), described.requests(), described.requests() > hit.size());
@@ -82,7 +82,7 @@ final class ImpactSearch {
                 SampleSize.of(others),
                 fields,
                 parts,
-                StackTraces.of(group, failing, newest, filteredTraces.filter()),
+                StackTraceVariants.of(group, failing, newest, filteredTraces.filter()),
                 filteredTraces.warnings());
     }
 
@@ -151,10 +151,12 @@ final class ImpactSearch {
                         || group.roots().size() > EXAMPLES
                         || this.group.parts().size() > EXAMINED_PARTS;
         Map<String, ErrorImpact.Field> byNoun = new LinkedHashMap<>();
-        for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
+        for (AttributeRole role :
+                List.of(AttributeRole.TENANT, AttributeRole.USER, AttributeRole.POD)) {
             fields.stream()
                     .filter(field -> field.role().equals(role.word()))
-                    .filter(one -> role != FieldRole.POD || one.service().equals(group.service()))
+                    .filter(one ->
+                            role != AttributeRole.POD || one.service().equals(group.service()))
                     .forEach(one -> byNoun.merge(role.noun(one.key()), one, WITH_MORE_VALUES));
         }
         byNoun.values().removeIf(field -> field.distinctive() && field.distinct() == 1);

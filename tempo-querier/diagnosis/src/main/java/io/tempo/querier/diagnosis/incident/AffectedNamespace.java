@@ -5,7 +5,7 @@ import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 
 import java.util.Comparator;
@@ -19,7 +19,7 @@ final class AffectedNamespace {
     private static final String FIELD = "resource.k8s.namespace.name";
 
     /** A start that was found in the older steps of a search is this imprecise. */
-    private static final long SECONDS = TimeGrid.COARSE_SECONDS;
+    private static final long SECONDS = StepGrid.COARSE_SECONDS;
 
     private AffectedNamespace() {}
 

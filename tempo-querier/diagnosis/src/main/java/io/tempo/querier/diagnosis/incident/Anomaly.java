@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
 
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +37,7 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
         /** Begins the error in the subject of a pool, and no error's ID. */
         static final String POOL_MARK = "*";
 
-        static Scope of(SeriesKey errors) {
+        static Scope of(RouteSeriesKey errors) {
             return errors.error().isEmpty()
                     ? ALL
                     : errors.error().startsWith(POOL_MARK) ? POOL : SINGLE;
@@ -54,9 +54,9 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
      * Returns what differed. Its route is "" if the anomaly concerns all routes. If all services
      * were silent, its service is "" too.
      */
-    SeriesKey subject();
+    RouteSeriesKey subject();
 
-    Period period();
+    AnomalyPeriod period();
 
     /** Returns a size by which anomalies of the same kind can be compared. */
     double harm();
@@ -68,12 +68,12 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
      * Returns the series that show the anomaly, each with the lowest duration bucket that counts as
      * slow; 0 unless it is a delay.
      */
-    Map<SeriesKey, Integer> buckets();
+    Map<RouteSeriesKey, Integer> buckets();
 
     /** Returns whether both concern the same error or delay in any route, or the same traffic. */
     boolean hasSubjectOf(Anomaly other);
 
-    default Set<SeriesKey> keys() {
+    default Set<RouteSeriesKey> keys() {
         return buckets().keySet();
     }
 

@@ -5,19 +5,19 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.Baseline;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.DelaySignal;
 import io.tempo.querier.diagnosis.incident.series.ErrorSignal;
-import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.incident.series.Signal;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -110,7 +110,8 @@ final class AnomalyDetector {
     }
 
     /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
-    static List<Anomaly> in(SeriesSet series, Set<SeriesKey> skipped) throws InterruptedException {
+    static List<Anomaly> in(SeriesSet series, Set<RouteSeriesKey> skipped)
+            throws InterruptedException {
         AnomalyDetector anomalies = new AnomalyDetector(series);
         for (String service : series.services()) {
             anomalies.addErrors(service, false);
@@ -132,7 +133,8 @@ final class AnomalyDetector {
     }
 
     /** Finds the anomalies in the sum of some errors of a service, in each route and in all. */
-    static List<Anomaly> inSum(SeriesSet series, SeriesKey subject, List<SeriesKey> errors) {
+    static List<Anomaly> inSum(
+            SeriesSet series, RouteSeriesKey subject, List<RouteSeriesKey> errors) {
         AnomalyDetector anomalies = new AnomalyDetector(series);
         anomalies.addErrorsInRoutes(subject, errors);
         return anomalies.found;
@@ -144,23 +146,23 @@ final class AnomalyDetector {
      * apart reliably, because the caller's span that shows the handling may be in another block.
      */
     private void addErrors(String service, boolean ofProbes) {
-        List<SeriesKey> errors =
+        List<RouteSeriesKey> errors =
                 series.keysOf(service, key -> key.kind().isError() && key.isProbe() == ofProbes);
-        List<SeriesKey> failures = new ArrayList<>();
+        List<RouteSeriesKey> failures = new ArrayList<>();
         Multimaps.asMap(
                         Multimaps.index(
-                                errors, key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES)))
+                                errors, key -> key.ofAllRoutes().as(RouteSeriesKey.Kind.FAILURES)))
                 .forEach((subject, keys) -> {
                     addErrorsInRoutes(subject, keys);
-                    if (keys.stream().allMatch(key -> key.kind() == SeriesKey.Kind.FAILURES)) {
+                    if (keys.stream().allMatch(key -> key.kind() == RouteSeriesKey.Kind.FAILURES)) {
                         failures.addAll(keys);
                     }
                 });
         // Also examine all failures together. Messages that differ in one word form many groups,
         // each of which may be too rare to stand out.
-        if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
+        if (failures.stream().map(RouteSeriesKey::ofAllRoutes).distinct().count() > 1) {
             addErrorsInRoutes(
-                    SeriesKey.of(service, "", SeriesKey.Kind.FAILURES).ofProbes(ofProbes),
+                    RouteSeriesKey.of(service, "", RouteSeriesKey.Kind.FAILURES).ofProbes(ofProbes),
                     failures);
         }
         if (!ofProbes) {
@@ -173,14 +175,14 @@ final class AnomalyDetector {
      * Adds the {@link FailureStreaks} of a service's rare routes. A streak replaces what was found
      * of it without a baseline, or only up to a pause between two runs.
      */
-    private void addStreaks(List<SeriesKey> errors) {
-        List<SeriesKey> failures =
+    private void addStreaks(List<RouteSeriesKey> errors) {
+        List<RouteSeriesKey> failures =
                 errors.stream()
-                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                        .filter(key -> key.kind() == RouteSeriesKey.Kind.FAILURES)
                         .filter(key -> !key.route().isEmpty())
                         .toList();
-        for (List<SeriesKey> keys :
-                Multimaps.asMap(Multimaps.index(failures, SeriesKey::route)).values()) {
+        for (List<RouteSeriesKey> keys :
+                Multimaps.asMap(Multimaps.index(failures, RouteSeriesKey::route)).values()) {
             for (ErrorAnomaly streak : FailureStreaks.in(series, keys)) {
                 List<ErrorAnomaly> known =
                         found.stream()
@@ -209,7 +211,7 @@ final class AnomalyDetector {
         return known.isHarmful() && known.hasBaseline() && known.to() >= streak.to();
     }
 
-    private void addErrorsInRoutes(SeriesKey subject, List<SeriesKey> keys) {
+    private void addErrorsInRoutes(RouteSeriesKey subject, List<RouteSeriesKey> keys) {
         byRoute(keys)
                 .forEach((route, some) -> {
                     if (!route.isEmpty()) {
@@ -222,9 +224,9 @@ final class AnomalyDetector {
     /**
      * Groups series by route. Those of a GraphQL operation are also in the route that serves it.
      */
-    private Map<String, List<SeriesKey>> byRoute(List<SeriesKey> keys) {
-        Map<String, List<SeriesKey>> routes = new LinkedHashMap<>();
-        for (SeriesKey key : keys) {
+    private Map<String, List<RouteSeriesKey>> byRoute(List<RouteSeriesKey> keys) {
+        Map<String, List<RouteSeriesKey>> routes = new LinkedHashMap<>();
+        for (RouteSeriesKey key : keys) {
             routes.computeIfAbsent(key.route(), _ -> new ArrayList<>()).add(key);
             String endpoint = series.endpointOf(key);
             if (!endpoint.equals(key.route())) {
@@ -234,7 +236,7 @@ final class AnomalyDetector {
         return routes;
     }
 
-    private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
+    private void addErrorsOf(RouteSeriesKey subject, List<RouteSeriesKey> keys) {
         for (ChangePointSearch.Run run : runsOf(subject, keys)) {
             if (Anomaly.Scope.of(subject) != Anomaly.Scope.SINGLE
                     && ChangePointSearch.isKnown(run.usual())) {
@@ -249,19 +251,20 @@ final class AnomalyDetector {
      * Searches a sum again with only the errors that have increased, since the others would blur
      * its times and be blamed for it. A single error has an anomaly of its own.
      */
-    private void addIncreased(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+    private void addIncreased(
+            RouteSeriesKey subject, List<RouteSeriesKey> keys, ChangePointSearch.Run run) {
         if (keys.size() == 1) {
             return;
         }
-        Map<String, Occurrences> errors =
+        Map<String, ErrorFrequencies> errors =
                 Maps.transformValues(
-                        Multimaps.asMap(Multimaps.index(keys, SeriesKey::error)),
+                        Multimaps.asMap(Multimaps.index(keys, RouteSeriesKey::error)),
                         own ->
                                 signalOf(subject, own)
                                         .occurrences(run.usual().end(), periodOf(run)));
-        Set<String> increased = Occurrences.increased(new LinkedHashMap<>(errors));
+        Set<String> increased = ErrorFrequencies.increased(new LinkedHashMap<>(errors));
         if (increased.size() > 1) {
-            List<SeriesKey> own =
+            List<RouteSeriesKey> own =
                     keys.stream().filter(key -> increased.contains(key.error())).toList();
             runsOf(subject, own).stream()
                     .filter(one -> one.from() < run.to() && run.from() < one.to())
@@ -269,11 +272,11 @@ final class AnomalyDetector {
         }
     }
 
-    private ErrorSignal signalOf(SeriesKey subject, List<SeriesKey> keys) {
+    private ErrorSignal signalOf(RouteSeriesKey subject, List<RouteSeriesKey> keys) {
         return new ErrorSignal(keys, series.sum(keys), series.requestsTo(subject));
     }
 
-    private List<ChangePointSearch.Run> runsOf(SeriesKey subject, List<SeriesKey> keys) {
+    private List<ChangePointSearch.Run> runsOf(RouteSeriesKey subject, List<RouteSeriesKey> keys) {
         TimeSeries errors = series.sum(keys);
         RequestSums ever = errors.between(0, series.grid().steps());
         if (ever.stored() < LEAST_REQUESTS && ever.storedMillis() < LONG_MILLIS) {
@@ -283,13 +286,13 @@ final class AnomalyDetector {
         return ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of());
     }
 
-    private void add(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
-        List<SeriesKey> failing =
-                keys.stream().filter(key -> key.kind() == SeriesKey.Kind.FAILURES).toList();
+    private void add(RouteSeriesKey subject, List<RouteSeriesKey> keys, ChangePointSearch.Run run) {
+        List<RouteSeriesKey> failing =
+                keys.stream().filter(key -> key.kind() == RouteSeriesKey.Kind.FAILURES).toList();
         Baseline failures = Baseline.before(run.usual().end(), signalOf(subject, failing));
         double extra = extraIn(run, run.usual());
         boolean fails = extraIn(run, failures) >= FAILING_SHARE * extra;
-        Share any = run.inside();
+        BadRequestRate any = run.inside();
         RequestSums bad = any.bad();
         boolean isHarmful =
                 fails
@@ -300,10 +303,10 @@ final class AnomalyDetector {
                                 && ChangePointSearch.isKnown(run.usual());
         // Handled errors help to find and rank failures, but are not counted as failures.
         Baseline usual = fails ? failures : run.usual();
-        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        BadRequestRate inside = BadRequestRate.of(usual.limits(), run.from(), run.to());
         // The anomaly covers its first and last time step only in part, so the steps between them
         // may show its error rate better.
-        Share inner = Share.of(usual.limits(), run.from() + 1, run.to() - 1);
+        BadRequestRate inner = BadRequestRate.of(usual.limits(), run.from() + 1, run.to() - 1);
         boolean isClearer =
                 inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
         ErrorAnomaly anomaly =
@@ -314,7 +317,7 @@ final class AnomalyDetector {
                         isHarmful,
                         fails,
                         extra,
-                        new Share(usual.all(), usual.bad()),
+                        new BadRequestRate(usual.all(), usual.bad()),
                         isClearer ? inner : inside);
         found.add(anomaly);
         if (fails && isHarmful && any.value() >= Baseline.DISTORTING_SHARE) {
@@ -324,7 +327,7 @@ final class AnomalyDetector {
 
     /** Returns the requests with errors in a run beyond those that a baseline predicts. */
     private static double extraIn(ChangePointSearch.Run run, Baseline usual) {
-        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        BadRequestRate inside = BadRequestRate.of(usual.limits(), run.from(), run.to());
         return inside.bad().requests() - usual.share() * inside.all().requests();
     }
 
@@ -332,10 +335,10 @@ final class AnomalyDetector {
      * Returns the subject of all failures with the dependency whose calls have most of them, if
      * there is one. So the culprit is the same before and after a single error stands out.
      */
-    private SeriesKey withMainPeer(
-            SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+    private RouteSeriesKey withMainPeer(
+            RouteSeriesKey subject, List<RouteSeriesKey> keys, ChangePointSearch.Run run) {
         double all = run.inside().bad().stored();
-        return Multimaps.asMap(Multimaps.index(keys, SeriesKey::peer)).entrySet().stream()
+        return Multimaps.asMap(Multimaps.index(keys, RouteSeriesKey::peer)).entrySet().stream()
                 .filter(peer -> 2 * series.sum(peer.getValue()).stored(run.from(), run.to()) > all)
                 .findFirst()
                 .map(peer -> subject.withPeer(peer.getKey()))
@@ -343,7 +346,7 @@ final class AnomalyDetector {
     }
 
     /** Returns the outages of a series' route, of its service, and of the services it calls. */
-    private List<Period> outagesOf(SeriesKey key) {
+    private List<AnomalyPeriod> outagesOf(RouteSeriesKey key) {
         CallGraph.Node own = CallGraph.service(key.service());
         return Stream.of("", key.route(), series.endpointOf(key))
                 .distinct()
@@ -358,14 +361,14 @@ final class AnomalyDetector {
                 .toList();
     }
 
-    private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
+    private void addDelays(RouteSeriesKey ofAll, List<RouteSeriesKey> routes) {
         // Many series, such as those of the numbers of calls, have no request that could be slow.
         if (!series.reaches(routes, DelaySignal.LEAST_SLOW_BUCKET)) {
             return;
         }
-        Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
+        Map<RouteSeriesKey, TimeSeries> members = new LinkedHashMap<>();
         long bytes = 0;
-        for (SeriesKey key : routes) {
+        for (RouteSeriesKey key : routes) {
             TimeSeries one = series.of(key);
             addDelaysOf(key, Map.of(key, one));
             if (routes.size() <= MAX_POOLED) {
@@ -391,9 +394,9 @@ final class AnomalyDetector {
      * one database. It tries several thresholds for "slow". If several show the same slowdown, the
      * highest is kept, since it gives the clearest start and end.
      */
-    private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
+    private void addDelaysOf(RouteSeriesKey subject, Map<RouteSeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
-        List<Period> excluded = outagesOf(subject);
+        List<AnomalyPeriod> excluded = outagesOf(subject);
         for (Signal signal : DelaySignal.of(members, series.grid())) {
             for (ChangePointSearch.Run run :
                     ChangePointSearch.in(
@@ -415,16 +418,19 @@ final class AnomalyDetector {
     }
 
     /** A slowdown that creeps in passes a lower threshold much earlier, and that is its start. */
-    private static boolean mayRepeat(Period higher, Period lower) {
+    private static boolean mayRepeat(AnomalyPeriod higher, AnomalyPeriod lower) {
         return higher.from() < lower.to()
                 && lower.from() < higher.to()
-                && higher.startSecond() - lower.startSecond() <= Incidents.RECURRENCE.toSeconds();
+                && higher.startSecond() - lower.startSecond()
+                        <= IncidentFinder.RECURRENCE.toSeconds();
     }
 
     private Anomaly delayOf(
-            SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
+            RouteSeriesKey subject,
+            Map<RouteSeriesKey, TimeSeries> members,
+            ChangePointSearch.Run run) {
         Baseline usual = run.usual();
-        Share inside = run.inside();
+        BadRequestRate inside = run.inside();
         double unusual = 1 - usual.share() / inside.value();
         double added = 0;
         double usualTime = 0;
@@ -432,7 +438,7 @@ final class AnomalyDetector {
         for (var limit : usual.limits().buckets().entrySet()) {
             TimeSeries times = members.get(limit.getKey());
             RequestSums slow = times.between(run.from(), run.to(), limit.getValue());
-            int start = usual.end() - TimeGrid.USUAL;
+            int start = usual.end() - StepGrid.USUAL;
             RequestSums before =
                     times.between(start, usual.end())
                             .minus(times.between(start, usual.end(), limit.getValue()));
@@ -448,7 +454,7 @@ final class AnomalyDetector {
             good = good.plus(expected);
             added +=
                     unusual
-                            * (subject.kind() == SeriesKey.Kind.CALLS && slow.calls() > 0
+                            * (subject.kind() == RouteSeriesKey.Kind.CALLS && slow.calls() > 0
                                     ? slow.millis() * (1 - expected.calls() / slow.calls())
                                     : slow.millis() - expected.millis());
             usualTime +=
@@ -475,8 +481,8 @@ final class AnomalyDetector {
                 inside.bad());
     }
 
-    private Period periodOf(ChangePointSearch.Run run) {
+    private AnomalyPeriod periodOf(ChangePointSearch.Run run) {
         int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
-        return new Period(series.grid(), run.from(), run.to(), run.isOver(), slack);
+        return new AnomalyPeriod(series.grid(), run.from(), run.to(), run.isOver(), slack);
     }
 }

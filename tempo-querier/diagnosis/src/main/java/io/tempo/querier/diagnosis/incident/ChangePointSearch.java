@@ -1,16 +1,16 @@
 package io.tempo.querier.diagnosis.incident;
 
-import static io.tempo.querier.diagnosis.statistics.Occurrences.divergence;
+import static io.tempo.querier.diagnosis.statistics.ErrorFrequencies.divergence;
 
 import io.tempo.core.facts.RouteSeries;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.Baseline;
-import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
-import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.incident.series.Signal;
 import io.tempo.querier.diagnosis.incident.series.StepCounts;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ final class ChangePointSearch {
      * The search for the end of an anomaly stops this many time steps after the best end found so
      * far.
      */
-    private static final int PATIENCE_STEPS = TimeGrid.USUAL / 2;
+    private static final int PATIENCE_STEPS = StepGrid.USUAL / 2;
 
     /**
      * The hour before an anomaly needs at least this many stored requests; with fewer, the normal
@@ -96,8 +96,8 @@ final class ChangePointSearch {
     static final int GAP_SECONDS = 120;
 
     private final Signal signal;
-    private final List<Period> outages;
-    private final TimeGrid grid;
+    private final List<AnomalyPeriod> outages;
+    private final StepGrid grid;
     private final int steps;
     private final double longMillis;
 
@@ -120,8 +120,8 @@ final class ChangePointSearch {
      * @param score its log-likelihood ratio against the hour before
      */
     record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {
-        Share inside() {
-            return Share.of(usual.limits(), from, to);
+        BadRequestRate inside() {
+            return BadRequestRate.of(usual.limits(), from, to);
         }
 
         Run through(Run later) {
@@ -136,7 +136,7 @@ final class ChangePointSearch {
     }
 
     private ChangePointSearch(
-            Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
+            Signal signal, StepGrid grid, double longMillis, List<AnomalyPeriod> outages) {
         this.outages = outages;
         this.longMillis = longMillis;
         this.signal = signal;
@@ -152,7 +152,8 @@ final class ChangePointSearch {
      *     counts if its failed or slow requests took this long in total, however few they are
      * @param outages times whose requests must not serve as a baseline
      */
-    static List<Run> in(Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
+    static List<Run> in(
+            Signal signal, StepGrid grid, double longMillis, List<AnomalyPeriod> outages) {
         return new ChangePointSearch(signal, grid, longMillis, outages).find();
     }
 
@@ -178,7 +179,7 @@ final class ChangePointSearch {
                 if (isLong || (run.score >= SIGNIFICANT && isUnusual(run))) {
                     if (RouteMix.explains(run, SIGNIFICANT)) {
                         // A real slowdown may follow, so go on with a baseline that knows the mix.
-                        step = Math.max(step, Math.min(run.to, run.from + TimeGrid.SLICE) - 1);
+                        step = Math.max(step, Math.min(run.to, run.from + StepGrid.SLICE) - 1);
                         continue;
                     }
                     Run whole = widened(run, free);
@@ -195,7 +196,7 @@ final class ChangePointSearch {
                 step =
                         Math.max(
                                 step,
-                                Math.min(Math.max(free, run.to), run.from + TimeGrid.USUAL) - 1);
+                                Math.min(Math.max(free, run.to), run.from + StepGrid.USUAL) - 1);
                 free = Math.min(free, step + 1);
             }
         }
@@ -214,7 +215,7 @@ final class ChangePointSearch {
                 && isBad(run.usual, run.usual.end(), step)
                 && signal.distortsBaseline(run.inside().value())
                 && grid.seconds(run.usual.end(), step)
-                        < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());
+                        < Math.max(StepGrid.DAY_SECONDS, 2 * grid.usualSeconds());
     }
 
     /**
@@ -225,7 +226,7 @@ final class ChangePointSearch {
         return grid.seconds(to, step)
                 <= Math.clamp(
                         2 * grid.seconds(from, to),
-                        Incidents.RECURRENCE.toSeconds(),
+                        IncidentFinder.RECURRENCE.toSeconds(),
                         grid.usualSeconds());
     }
 
@@ -234,7 +235,7 @@ final class ChangePointSearch {
                 <= Math.clamp(
                         grid.seconds(earlier.from, earlier.to) / 10,
                         GAP_SECONDS,
-                        Incidents.RECURRENCE.toSeconds());
+                        IncidentFinder.RECURRENCE.toSeconds());
     }
 
     /**
@@ -245,7 +246,7 @@ final class ChangePointSearch {
      */
     private int usualEnd(int step) {
         int end = step;
-        for (Period outage : outages) {
+        for (AnomalyPeriod outage : outages) {
             if (step >= Math.max(outage.from(), outage.to() - PAUSE_STEPS)
                     && distorts(outage.from(), outage.to(), step)) {
                 end = Math.min(end, outage.from());
@@ -255,7 +256,7 @@ final class ChangePointSearch {
             return end;
         }
         int minute = step - step % PAUSE_STEPS;
-        return signal.stored(minute - TimeGrid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
+        return signal.stored(minute - StepGrid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
     }
 
     private Signal.Limits limitsAt(int step) {
@@ -362,17 +363,17 @@ final class ChangePointSearch {
         if (!isBad(usual, from, to)) {
             return 0;
         }
-        return evidence(Share.of(usual.limits(), from, to), shareOf(usual), usual);
+        return evidence(BadRequestRate.of(usual.limits(), from, to), shareOf(usual), usual);
     }
 
     /**
-     * Returns the {@link Occurrences#divergence} of the stored requests, since those inferred from
-     * sampling weights are no evidence. A sampler may keep more of the bad requests than of the
-     * others.
+     * Returns the {@link ErrorFrequencies#divergence} of the stored requests, since those inferred
+     * from sampling weights are no evidence. A sampler may keep more of the bad requests than of
+     * the others.
      *
      * @param usual tells how the others are sampled if none of them is stored
      */
-    private static double evidence(Share observed, double expected, Baseline usual) {
+    private static double evidence(BadRequestRate observed, double expected, Baseline usual) {
         RequestSums bad = observed.bad();
         RequestSums good = observed.all().minus(bad);
         double ofGood = (good.stored() > 0 ? good : usual.all().minus(usual.bad())).storedShare();
@@ -423,7 +424,7 @@ final class ChangePointSearch {
         double both = (bad.requests() + usual.bad().requests()) / (all + usual.all().requests());
         double ratio =
                 evidence(run.inside(), both, usual)
-                        + evidence(new Share(usual.all(), usual.bad()), both, usual);
+                        + evidence(new BadRequestRate(usual.all(), usual.bad()), both, usual);
         if (ratio < SIGNIFICANT) {
             return false;
         }
@@ -436,8 +437,8 @@ final class ChangePointSearch {
         // earlier incident does not hide this one.
         double runs = 0;
         int withRequests = 0;
-        boolean wasAlike = isAlike.test(usual.end() - TimeGrid.USUAL - 1);
-        for (int step = usual.end() - TimeGrid.USUAL; step < usual.end(); step++) {
+        boolean wasAlike = isAlike.test(usual.end() - StepGrid.USUAL - 1);
+        for (int step = usual.end() - StepGrid.USUAL; step < usual.end(); step++) {
             boolean isNowAlike = isAlike.test(step);
             runs += isNowAlike && !wasAlike ? 1 : 0;
             withRequests += hasRequests.test(step) ? 1 : 0;
@@ -462,7 +463,7 @@ final class ChangePointSearch {
         int from = run.from;
         int to = run.to;
         if (!grid.isCoarse(from - PAUSE_STEPS)
-                && limits.bad(from - TimeGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
+                && limits.bad(from - StepGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
             from =
                     IntStream.rangeClosed(Math.max(Math.min(free, from), from - PAUSE_STEPS), from)
                             .filter(step -> limits.bad(step, step + 1).stored() > 0)

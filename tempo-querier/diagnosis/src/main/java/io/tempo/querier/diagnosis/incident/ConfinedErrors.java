@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
@@ -33,15 +33,15 @@ final class ConfinedErrors {
      * @param routes the requests to each route that has these errors
      */
     private record Group(
-            Collection<SeriesKey> keys,
+            Collection<RouteSeriesKey> keys,
             int first,
             int last,
             long occurrences,
             List<TimeSeries> routes) {
 
-        static Group of(Collection<SeriesKey> keys, Anomaly pool, SeriesSet series) {
+        static Group of(Collection<RouteSeriesKey> keys, Anomaly pool, SeriesSet series) {
             IntSummaryStatistics steps = new IntSummaryStatistics();
-            for (SeriesKey key : keys) {
+            for (RouteSeriesKey key : keys) {
                 TimeSeries error = series.of(key);
                 IntStream.range(pool.from(), pool.to())
                         .filter(step -> error.stored(step, step + 1) > 0)
@@ -67,11 +67,11 @@ final class ConfinedErrors {
     private ConfinedErrors() {}
 
     /** Returns the keys of the groups that are confined to one window; none if that is chance. */
-    static Set<SeriesKey> among(
-            List<SeriesKey> keys,
+    static Set<RouteSeriesKey> among(
+            List<RouteSeriesKey> keys,
             Anomaly pool,
             SeriesSet series,
-            Function<SeriesKey, String> groupOf) {
+            Function<RouteSeriesKey, String> groupOf) {
         List<Group> groups =
                 Multimaps.index(keys, groupOf::apply).asMap().values().stream()
                         .map(some -> Group.of(some, pool, series))

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 
 import java.util.Map;
@@ -16,9 +16,9 @@ import java.util.Map;
  *     baseline
  */
 record DelayAnomaly(
-        SeriesKey subject,
-        Period period,
-        Map<SeriesKey, Integer> buckets,
+        RouteSeriesKey subject,
+        AnomalyPeriod period,
+        Map<RouteSeriesKey, Integer> buckets,
         boolean isHarmful,
         double addedMillis,
         RequestSums usual,
@@ -42,6 +42,6 @@ record DelayAnomaly(
     }
 
     boolean hasMoreCalls() {
-        return subject.kind() == SeriesKey.Kind.CALLS;
+        return subject.kind() == RouteSeriesKey.Kind.CALLS;
     }
 }

@@ -1,15 +1,15 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.names.OperationNamer;
-import io.tempo.core.names.Statements;
-import io.tempo.querier.diagnosis.changes.BadCalls;
+import io.tempo.core.names.SqlStatementNamer;
+import io.tempo.querier.diagnosis.changes.SlowOrFailedCalls;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.requests.SlowRequests;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.EstimatedCount;
 
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +21,7 @@ record DelayDescriber(
         DetectedIncident detected, FilteredTraces filteredTraces, IncidentText wording) {
 
     /** Returns the findings; empty if none of the traces was slow. */
-    Optional<Findings> describe(DelayAnomaly cause, boolean withAttributes)
+    Optional<IncidentFindings> describe(DelayAnomaly cause, boolean withAttributes)
             throws InterruptedException {
         SlowRequests slow = slowRequests(cause);
         Optional<SlowRequests.Slowest> slowest = slow.slowest();
@@ -30,9 +30,10 @@ record DelayDescriber(
         }
         SlowRequests.Slowest span = slowest.get();
         DelayAnomaly measured = detected.fault().inOneRoute(cause, DelayAnomaly.class);
-        long requests = new Count(slow.traces(), slow.isExact() ? 0 : slow.traces()).rounded();
+        long requests =
+                new EstimatedCount(slow.traces(), slow.isExact() ? 0 : slow.traces()).rounded();
         List<ErrorReport.Root> routes =
-                Findings.mostFirst(
+                IncidentFindings.mostFirst(
                         slow.roots().stream()
                                 .map(root ->
                                         new ErrorReport.Root(
@@ -40,7 +41,7 @@ record DelayDescriber(
                                                 root.operation(),
                                                 root.requests())));
         return Optional.of(
-                new Findings(
+                new IncidentFindings(
                         measured.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER,
                         cause,
                         measured,
@@ -52,7 +53,7 @@ record DelayDescriber(
                                 routes),
                         null,
                         spans(span, measured, withAttributes),
-                        new Findings.Requests(
+                        new IncidentFindings.Requests(
                                 requests,
                                 !slow.isExact(),
                                 routes,
@@ -61,7 +62,7 @@ record DelayDescriber(
     }
 
     private SlowRequests slowRequests(DelayAnomaly cause) throws InterruptedException {
-        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        Map<RouteSeriesKey, Integer> buckets = new HashMap<>();
         double expected = 0;
         for (Anomaly anomaly : detected.fault().worstOfEachSubject(Anomaly.Kind.DELAY)) {
             if (anomaly instanceof DelayAnomaly delay
@@ -76,7 +77,7 @@ record DelayDescriber(
     private String title(DelayAnomaly measured, SlowRequests.Slowest span) {
         if (measured.hasMoreCalls()
                 && span.service().equals(measured.subject().service())
-                && Statements.isIn(span.operation())) {
+                && SqlStatementNamer.isIn(span.operation())) {
             return wording.repeatedQuery(measured, span.operation());
         }
         Fault fault = detected.fault();
@@ -101,7 +102,7 @@ record DelayDescriber(
                 : wording.delay(measured, suspect);
     }
 
-    private Findings.Spans spans(
+    private IncidentFindings.Spans spans(
             SlowRequests.Slowest span, DelayAnomaly measured, boolean withAttributes)
             throws InterruptedException {
         String condition = OperationNamer.condition(span.service(), span.operation());
@@ -112,12 +113,12 @@ record DelayDescriber(
         double slowMillis = Math.max(span.millis() / 2, span.millis() - added / 2);
         List<ErrorImpact.Field> shared =
                 withAttributes && isSpanSlow
-                        ? BadCalls.slowerThan(span.service(), span.operation(), slowMillis)
+                        ? SlowOrFailedCalls.slowerThan(span.service(), span.operation(), slowMillis)
                                 .shared(filteredTraces, span.example())
                         : List.of();
         String affected =
                 isSpanSlow ? condition + " && duration > " + (long) slowMillis + "ms" : condition;
-        return new Findings.Spans(
+        return new IncidentFindings.Spans(
                 span.operation(),
                 filteredTraces.filter().spans("{ " + condition + " }").query(),
                 "{ " + affected + " }",

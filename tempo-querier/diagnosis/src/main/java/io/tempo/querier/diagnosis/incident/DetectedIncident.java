@@ -1,11 +1,11 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.facts.Deployment;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ record DetectedIncident(
      * If no later requests show that an anomaly is over, it counts as ongoing for this many time
      * steps after its last affected request.
      */
-    private static final int UNCERTAIN_STEPS = 2 * TimeGrid.SLICE;
+    private static final int UNCERTAIN_STEPS = 2 * StepGrid.SLICE;
 
     /** An error rate from which requests are failing, however long that has been so. */
     private static final double MOST = 0.5;
@@ -47,7 +47,8 @@ record DetectedIncident(
      * @param arrivedStep all spans before this step have arrived; silences are searched only up to
      *     it
      */
-    static ErrorPools.Pooled anomaliesIn(SeriesSet series, Set<SeriesKey> skipped, int arrivedStep)
+    static ErrorPools.Pooled anomaliesIn(
+            SeriesSet series, Set<RouteSeriesKey> skipped, int arrivedStep)
             throws InterruptedException {
         List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, skipped));
         anomalies.addAll(
@@ -70,7 +71,7 @@ record DetectedIncident(
     }
 
     private static DetectedIncident of(Fault fault, SeriesSet series, long rangeEnd) {
-        TimeGrid grid = series.grid();
+        StepGrid grid = series.grid();
         Anomaly worst = fault.worst();
         IntSummaryStatistics steps =
                 fault.main()
@@ -92,9 +93,9 @@ record DetectedIncident(
                         && errors.fails()
                         && errors.inside().value() >= MOST;
         // After a day, a change is the new baseline.
-        return end - start >= TimeGrid.DAY_SECONDS && !isOutage
+        return end - start >= StepGrid.DAY_SECONDS && !isOutage
                 ? new DetectedIncident(
-                        fault, series, start, start + TimeGrid.DAY_SECONDS, false, rangeEnd)
+                        fault, series, start, start + StepGrid.DAY_SECONDS, false, rangeEnd)
                 : new DetectedIncident(fault, series, start, end, isOngoing, rangeEnd);
     }
 
@@ -106,14 +107,14 @@ record DetectedIncident(
                 series.keys().stream()
                         .filter(key ->
                                 worst.kind() == Anomaly.Kind.FAILURES
-                                        && key.kind() == SeriesKey.Kind.FAILURES
+                                        && key.kind() == RouteSeriesKey.Kind.FAILURES
                                         && (worst.keys().contains(key)
                                                 || (!peer.isEmpty() && key.peer().equals(peer)))
-                                        && series.of(key).stored(step - TimeGrid.SLICE, step) == 0)
+                                        && series.of(key).stored(step - StepGrid.SLICE, step) == 0)
                         .toList());
     }
 
-    private static boolean goesOn(Fault phase, TimeGrid grid, long rangeEnd) {
+    private static boolean goesOn(Fault phase, StepGrid grid, long rangeEnd) {
         int last =
                 phase.main().filter(Anomaly::isHarmful).mapToInt(Anomaly::to).max().orElseThrow();
         long uncertain =
@@ -173,7 +174,7 @@ record DetectedIncident(
         if (cause instanceof ErrorAnomaly) {
             // The incident may claim any error of its services, or in calls of their dependencies.
             Set<CallGraph.Node> failing = failing();
-            List<SeriesKey> errors =
+            List<RouteSeriesKey> errors =
                     series.ofAllEnvironments().keys().stream()
                             .filter(key ->
                                     key.kind().isError()
@@ -197,7 +198,7 @@ record DetectedIncident(
                 .collect(Collectors.toSet());
     }
 
-    private static Stream<CallGraph.Node> nodesOf(SeriesKey errors) {
+    private static Stream<CallGraph.Node> nodesOf(RouteSeriesKey errors) {
         return Stream.of(
                         CallGraph.service(errors.service()),
                         new CallGraph.Node(errors.peer(), false))
@@ -300,7 +301,7 @@ record DetectedIncident(
     }
 
     private boolean hasEnded(Anomaly worst) {
-        SeriesKey subject = worst.subject();
+        RouteSeriesKey subject = worst.subject();
         TimeSeries requests =
                 switch (worst) {
                     case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
@@ -315,7 +316,7 @@ record DetectedIncident(
         if (fault.phases().size() > 1) {
             return phases().stream().anyMatch(phase -> phase.repeats(earlier));
         }
-        return start <= earlier.end + Incidents.RECURRENCE.toSeconds()
+        return start <= earlier.end + IncidentFinder.RECURRENCE.toSeconds()
                 && kind() == earlier.kind()
                 && fault.affectsUsers(fault.worst())
                         == earlier.fault.affectsUsers(earlier.fault.worst())

@@ -1,9 +1,9 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.Period;
-import io.tempo.querier.diagnosis.incident.series.Share;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 
 import java.util.Map;
 
@@ -16,14 +16,14 @@ import java.util.Map;
  *     the shares and the buckets of failures, it includes those that handled the error
  */
 record ErrorAnomaly(
-        SeriesKey subject,
-        Period period,
-        Map<SeriesKey, Integer> buckets,
+        RouteSeriesKey subject,
+        AnomalyPeriod period,
+        Map<RouteSeriesKey, Integer> buckets,
         boolean isHarmful,
         boolean fails,
         double extraRequests,
-        Share before,
-        Share inside)
+        BadRequestRate before,
+        BadRequestRate inside)
         implements Anomaly {
 
     @Override

@@ -5,8 +5,8 @@ import com.google.common.collect.Maps;
 import io.tempo.core.counts.CountKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.errors.CountedError;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
 import io.tempo.querier.diagnosis.incident.ErrorClaims.Claim;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
@@ -43,7 +43,7 @@ final class ErrorAssignment {
 
     private final RatedIncident rated;
     private final FilteredTraces traces;
-    private final ErrorGroups groups;
+    private final ErrorReportBuilder groups;
     private final List<CountedError> errors;
     private final ErrorClaims claims;
     private final Map<String, Claim> claimed;
@@ -51,7 +51,7 @@ final class ErrorAssignment {
     /**
      * Takes the {@code groups} of {@code traces}, which must be those in the time of the incident.
      */
-    ErrorAssignment(RatedIncident rated, FilteredTraces traces, ErrorGroups groups) {
+    ErrorAssignment(RatedIncident rated, FilteredTraces traces, ErrorReportBuilder groups) {
         this.rated = rated;
         this.traces = traces;
         this.groups = groups;
@@ -132,10 +132,10 @@ final class ErrorAssignment {
         return own;
     }
 
-    private ErrorGroups groupsBetween(long start, long end) throws InterruptedException {
+    private ErrorReportBuilder groupsBetween(long start, long end) throws InterruptedException {
         return start == traces.filter().startSeconds() && end == traces.filter().endSeconds()
                 ? groups
-                : ErrorGroups.of(traces.during(start, end, CountKey.Kind.ERROR));
+                : ErrorReportBuilder.of(traces.during(start, end, CountKey.Kind.ERROR));
     }
 
     private Set<String> lostTo(DetectedIncident rival) {

@@ -7,11 +7,11 @@ import com.google.common.collect.Multiset;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.counts.CountKey;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.CountedError;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
@@ -266,9 +266,9 @@ final class ErrorClaims {
 
     /** Returns the errors that an anomaly's series count, under their keys in whole traces. */
     List<CountedError> errorsOf(Anomaly anomaly) {
-        Set<SeriesKey> keys = anomaly.keys();
+        Set<RouteSeriesKey> keys = anomaly.keys();
         List<CountedError> errors = new ArrayList<>();
-        for (SeriesKey key : keys) {
+        for (RouteSeriesKey key : keys) {
             if (byId.containsKey(key.error())) {
                 errors.add(byId.get(key.error()));
             }
@@ -276,9 +276,9 @@ final class ErrorClaims {
         // Joining a trace can change the key of its error: a time-out gets the span that it waited
         // for, or a call the message of its caller. The requests then move from one ID to another.
         Map<String, Double> missing = new HashMap<>();
-        for (SeriesKey key :
+        for (RouteSeriesKey key :
                 keys.stream()
-                        .map(one -> one.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                        .map(one -> one.ofAllRoutes().as(RouteSeriesKey.Kind.FAILURES))
                         .distinct()
                         .toList()) {
             missing.merge(key.operation(), -surplusOf(key.service(), key.error()), Double::sum);
@@ -332,7 +332,7 @@ final class ErrorClaims {
      */
     double failuresInSeries(Anomaly anomaly) {
         Set<String> errors =
-                anomaly.keys().stream().map(SeriesKey::error).collect(Collectors.toSet());
+                anomaly.keys().stream().map(RouteSeriesKey::error).collect(Collectors.toSet());
         return inTime(
                 incident.series()
                         .sum(
@@ -340,12 +340,12 @@ final class ErrorClaims {
                                         .keysOf(
                                                 anomaly.subject().service(),
                                                 key ->
-                                                        key.kind() == SeriesKey.Kind.FAILURES
+                                                        key.kind() == RouteSeriesKey.Kind.FAILURES
                                                                 && errors.contains(key.error()))));
     }
 
     private double inTime(TimeSeries errors) {
-        TimeGrid grid = incident.series().grid();
+        StepGrid grid = incident.series().grid();
         return errors.between(grid.stepOf(time.startSeconds()), grid.stepOf(time.endSeconds()) + 1)
                 .requests();
     }

@@ -2,14 +2,14 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.core.tasks.Checkpoint;
+import io.tempo.core.tasks.CancellationPoint;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.changes.SlowOrFailedCalls;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.errors.ErrorReportBuilder;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
-import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
 import java.util.List;
@@ -27,7 +27,7 @@ final class ErrorDescriber {
     private final RatedIncident rated;
     private final DetectedIncident detected;
     private final FilteredTraces filteredTraces;
-    private final LatestErrors latest;
+    private final ErrorCountCache latest;
     private final IncidentText wording;
 
     /** Null until {@link #assignment} is called. */
@@ -36,7 +36,7 @@ final class ErrorDescriber {
     ErrorDescriber(
             RatedIncident rated,
             FilteredTraces filteredTraces,
-            LatestErrors latest,
+            ErrorCountCache latest,
             IncidentText wording) {
         this.rated = rated;
         this.detected = rated.detected();
@@ -50,10 +50,10 @@ final class ErrorDescriber {
      *
      * @param messages is applied to the error's message before it is shown
      */
-    Optional<Findings> describe(
+    Optional<IncidentFindings> describe(
             ErrorAnomaly cause, boolean withAttributes, UnaryOperator<String> messages)
             throws InterruptedException {
-        Checkpoint.pass(Checkpoint.STEPS);
+        CancellationPoint.pass(CancellationPoint.STEPS);
         // Errors confirm an incident even if they count in another, so that no alert is lost.
         List<ErrorReport.Group> evidence = assignment().evidence();
         long confirmed = countOf(evidence, cause);
@@ -70,12 +70,12 @@ final class ErrorDescriber {
         ErrorReport.Group first =
                 Iterables.getFirst(assignment().groupsOf(cause), shown.getFirst());
         List<ErrorReport.Group> own = assignment().ownGroups();
-        Findings.Requests affected = requestsOf(own, shown, cause);
-        List<String> ids = ErrorGroups.idsOf(first, own);
+        IncidentFindings.Requests affected = requestsOf(own, shown, cause);
+        List<String> ids = ErrorReportBuilder.idsOf(first, own);
         String message = messages.apply(first.message());
         Optional<DelayAnomaly> delay = delayBehind(first);
         return Optional.of(
-                new Findings(
+                new IncidentFindings(
                         detected.isFailing() ? IncidentKind.FAILING : IncidentKind.ERRORS,
                         delay.isPresent() ? delay.get() : cause,
                         detected.fault().inOneRoute(cause, ErrorAnomaly.class),
@@ -112,7 +112,7 @@ final class ErrorDescriber {
         if (!measured.fails() || !areHandled(groups)) {
             return OptionalDouble.empty();
         }
-        Share share = measured.inside();
+        BadRequestRate share = measured.inside();
         if (!isUnfiltered || groups.stream().anyMatch(ErrorReport.Group::estimated)) {
             return OptionalDouble.of(share.errorRate());
         }
@@ -159,7 +159,7 @@ final class ErrorDescriber {
     }
 
     private String harmOf(
-            List<ErrorReport.Group> own, Findings.Requests affected, ErrorAnomaly cause) {
+            List<ErrorReport.Group> own, IncidentFindings.Requests affected, ErrorAnomaly cause) {
         if (own.isEmpty()) {
             return "its requests count in another incident of this time";
         }
@@ -167,14 +167,14 @@ final class ErrorDescriber {
         return wording.harm(outcome, affected.count(), affected.isEstimate(), affected.routes());
     }
 
-    private Findings.Requests requestsOf(
+    private IncidentFindings.Requests requestsOf(
             List<ErrorReport.Group> own, List<ErrorReport.Group> shown, ErrorAnomaly cause)
             throws InterruptedException {
         long failed = failedOf(own, cause);
-        return new Findings.Requests(
+        return new IncidentFindings.Requests(
                 failed > 0 ? failed : countOf(own, cause),
                 own.stream().anyMatch(ErrorReport.Group::estimated) || assignment().isUncertain(),
-                Findings.mostFirst(
+                IncidentFindings.mostFirst(
                         own.stream()
                                 .flatMap(one ->
                                         (failed > 0 ? one.failedRoots() : one.roots()).stream())),
@@ -182,18 +182,18 @@ final class ErrorDescriber {
                 shown.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
     }
 
-    private Findings.Spans spansOf(
+    private IncidentFindings.Spans spansOf(
             ErrorReport.Group group, String affected, ErrorAnomaly cause, boolean withAttributes)
             throws InterruptedException {
         ErrorReport.Example first = group.examples().getFirst();
         ChangeReport.Example example = new ChangeReport.Example(first.traceID(), first.spanID());
-        return new Findings.Spans(
+        return new IncidentFindings.Spans(
                 group.operation(),
                 group.query(),
                 affected,
                 example,
                 withAttributes
-                        ? BadCalls.failed(cause.subject().service(), group.operation())
+                        ? SlowOrFailedCalls.failed(cause.subject().service(), group.operation())
                                 .shared(filteredTraces, example)
                         : List.of());
     }

@@ -4,10 +4,10 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multimaps;
 import com.google.common.collect.Multiset;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -76,7 +76,7 @@ final class ErrorPools {
 
     private void add(List<Anomaly> found, List<Anomaly> singles) {
         for (Anomaly pool : found) {
-            Set<SeriesKey> errors = rates.unusualErrorsOf(pool);
+            Set<RouteSeriesKey> errors = rates.unusualErrorsOf(pool);
             if (errors.size() >= LEAST_ERRORS) {
                 pools.add(pool);
                 addMembers(pool, errors, withoutOtherFaults(singles, pool, found));
@@ -86,7 +86,7 @@ final class ErrorPools {
 
     private static List<Anomaly> withoutOtherFaults(
             List<Anomaly> singles, Anomaly pool, List<Anomaly> all) {
-        Set<SeriesKey> others =
+        Set<RouteSeriesKey> others =
                 all.stream()
                         .filter(other -> other.overlaps(pool) && !other.hasSubjectOf(pool))
                         .flatMap(other -> other.keys().stream())
@@ -96,7 +96,7 @@ final class ErrorPools {
     }
 
     /** Assigns to a pool those of {@code singles} that belong to its fault and no earlier one. */
-    private void addMembers(Anomaly pool, Set<SeriesKey> errors, List<Anomaly> singles) {
+    private void addMembers(Anomaly pool, Set<RouteSeriesKey> errors, List<Anomaly> singles) {
         Multiset<String> operations = HashMultiset.create();
         errors.forEach(error -> operations.add(error.operation()));
         TimeSeries all = series.sum(pool.keys());
@@ -142,6 +142,8 @@ final class ErrorPools {
         double inside = errors.stored(from, to);
         double total = errors.stored(pool.from(), pool.to());
         double expected = all.stored(from, to) / all.stored(pool.from(), pool.to());
-        return inside <= expected * total ? 0 : Occurrences.divergence(inside, total, expected);
+        return inside <= expected * total
+                ? 0
+                : ErrorFrequencies.divergence(inside, total, expected);
     }
 }

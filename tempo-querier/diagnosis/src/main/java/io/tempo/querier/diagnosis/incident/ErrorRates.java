@@ -4,10 +4,10 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Multimaps;
 import com.google.common.math.Quantiles;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.ErrorSignal;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.diagnosis.statistics.Trend;
 
@@ -31,8 +31,9 @@ final class ErrorRates {
     private static final int DISPERSION_PERIODS = 8;
 
     private final SeriesSet series;
-    private final Map<String, ListMultimap<String, SeriesKey>> keysByService = new HashMap<>();
-    private final Map<String, ListMultimap<String, SeriesKey>> keysByOperation = new HashMap<>();
+    private final Map<String, ListMultimap<String, RouteSeriesKey>> keysByService = new HashMap<>();
+    private final Map<String, ListMultimap<String, RouteSeriesKey>> keysByOperation =
+            new HashMap<>();
 
     ErrorRates(SeriesSet series) {
         this.series = series;
@@ -43,9 +44,9 @@ final class ErrorRates {
         return series.sum(keysByService.computeIfAbsent(service, this::keysOf).get(error));
     }
 
-    private ListMultimap<String, SeriesKey> keysOf(String service) {
+    private ListMultimap<String, RouteSeriesKey> keysOf(String service) {
         return Multimaps.index(
-                series.keysOf(service, key -> key.kind().isError()), SeriesKey::error);
+                series.keysOf(service, key -> key.kind().isError()), RouteSeriesKey::error);
     }
 
     /**
@@ -80,11 +81,11 @@ final class ErrorRates {
 
     private DoubleStream countsBefore(String operation, Anomaly anomaly) {
         return keysIn(operation, anomaly).stream()
-                .map(SeriesKey::error)
+                .map(RouteSeriesKey::error)
                 .distinct()
                 .map(error -> of(anomaly.subject().service(), error))
                 .mapToDouble(
-                        errors -> errors.stored(anomaly.from() - TimeGrid.USUAL, anomaly.from()))
+                        errors -> errors.stored(anomaly.from() - StepGrid.USUAL, anomaly.from()))
                 .filter(count -> count > 0);
     }
 
@@ -94,28 +95,30 @@ final class ErrorRates {
                 anomaly.subject().service(), series.sum(keysIn(operation, anomaly)), anomaly);
     }
 
-    private List<SeriesKey> keysIn(String operation, Anomaly anomaly) {
+    private List<RouteSeriesKey> keysIn(String operation, Anomaly anomaly) {
         return keysByOperation
                 .computeIfAbsent(
                         anomaly.subject().service(),
-                        service -> Multimaps.index(keysOf(service).values(), SeriesKey::operation))
+                        service ->
+                                Multimaps.index(
+                                        keysOf(service).values(), RouteSeriesKey::operation))
                 .get(operation);
     }
 
     private boolean isUsual(String service, TimeSeries errors, Anomaly anomaly) {
         TimeSeries requests =
                 series.requestsTo(
-                        SeriesKey.of(service, "", SeriesKey.Kind.FAILURES)
+                        RouteSeriesKey.of(service, "", RouteSeriesKey.Kind.FAILURES)
                                 .ofProbes(anomaly.subject().isProbe()));
         ErrorSignal signal = new ErrorSignal(List.of(), errors, requests);
         return signal.occurrences(anomaly.from(), anomaly.period()).trend() == Trend.USUAL;
     }
 
     /** Returns one key, without a route, for each error that is unusual in a pool's time. */
-    Set<SeriesKey> unusualErrorsOf(Anomaly pool) {
+    Set<RouteSeriesKey> unusualErrorsOf(Anomaly pool) {
         return pool.keys().stream()
                 .filter(key -> series.of(key).stored(pool.from(), pool.to()) > 0)
-                .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                .map(key -> key.ofAllRoutes().as(RouteSeriesKey.Kind.FAILURES))
                 .distinct()
                 .filter(key -> !isUsual(key.error(), pool))
                 .collect(Collectors.toSet());
@@ -130,7 +133,7 @@ final class ErrorRates {
         TimeSeries all = series.sum(pool.keys());
         int stride = Math.ceilDiv(pool.to() - pool.from(), DISPERSION_PERIODS);
         List<Double> factors = new ArrayList<>();
-        for (SeriesKey key : unusualErrorsOf(pool)) {
+        for (RouteSeriesKey key : unusualErrorsOf(pool)) {
             TimeSeries error = of(key.service(), key.error());
             double share =
                     error.stored(pool.from(), pool.to()) / all.stored(pool.from(), pool.to());

@@ -2,12 +2,12 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Maps;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.Share;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
@@ -32,13 +32,13 @@ final class FailureStreaks {
     /** At the baseline's error rate, a streak must be at most this likely. */
     private static final double CHANCE = 0.002;
 
-    private final TimeGrid grid;
+    private final StepGrid grid;
     private final SeriesSet series;
-    private final List<SeriesKey> keys;
+    private final List<RouteSeriesKey> keys;
     private final TimeSeries requests;
     private final TimeSeries failures;
 
-    private FailureStreaks(SeriesSet series, List<SeriesKey> keys) {
+    private FailureStreaks(SeriesSet series, List<RouteSeriesKey> keys) {
         this.series = series;
         this.keys = keys;
         grid = series.grid();
@@ -47,8 +47,8 @@ final class FailureStreaks {
     }
 
     /** Returns the streaks in the given series, which are all failures of one route. */
-    static List<ErrorAnomaly> in(SeriesSet series, List<SeriesKey> keys) {
-        TimeGrid grid = series.grid();
+    static List<ErrorAnomaly> in(SeriesSet series, List<RouteSeriesKey> keys) {
+        StepGrid grid = series.grid();
         double runs = series.requestsTo(keys.getFirst()).stored(0, grid.steps());
         return runs * LEAST_INTERVAL_SECONDS > (double) grid.seconds(0, grid.steps())
                 ? List.of()
@@ -122,7 +122,8 @@ final class FailureStreaks {
         while (first > 0 && succeeded + failures.stored(first, from) < BASELINE_RUNS) {
             succeeded += successes[--first];
         }
-        Share before = new Share(requests.between(first, from), failures.between(first, from));
+        BadRequestRate before =
+                new BadRequestRate(requests.between(first, from), failures.between(first, from));
         double usual = (before.bad().stored() + 0.5) / (succeeded + before.bad().stored() + 1);
         RequestSums failed = failures.between(from, to);
         long interval = grid.seconds(from, to - 1) / (failingSteps - 1);
@@ -131,22 +132,22 @@ final class FailureStreaks {
                 || Math.pow(usual, failingSteps) > CHANCE) {
             return Optional.empty();
         }
-        List<SeriesKey> seen =
+        List<RouteSeriesKey> seen =
                 keys.stream().filter(key -> series.of(key).stored(from, to) > 0).toList();
-        SeriesKey any = seen.getFirst();
+        RouteSeriesKey any = seen.getFirst();
         // The streak goes on at least until the next run is due and has ended.
         int slack = (int) (3 * interval / 2 / grid.stepSeconds());
         return Optional.of(
                 new ErrorAnomaly(
                         seen.size() == 1
                                 ? any
-                                : SeriesKey.of(any.service(), any.route(), any.kind()),
-                        new Period(grid, from, to, isOver, slack),
+                                : RouteSeriesKey.of(any.service(), any.route(), any.kind()),
+                        new AnomalyPeriod(grid, from, to, isOver, slack),
                         Maps.toMap(seen, _ -> 0),
                         true,
                         true,
                         failed.requests() * (1 - before.value()),
                         before,
-                        new Share(failed, failed)));
+                        new BadRequestRate(failed, failed)));
     }
 }

@@ -2,10 +2,10 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Sets;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -48,7 +48,7 @@ final class Fault {
     private static final double LEADING_SHARE = 0.3;
 
     /** A slowdown that began longer before an outage is a state of its own. */
-    private static final long MAX_LEAD_SECONDS = 6L * TimeGrid.HOUR_SECONDS;
+    private static final long MAX_LEAD_SECONDS = 6L * StepGrid.HOUR_SECONDS;
 
     private final CallGraph graph;
 
@@ -240,7 +240,7 @@ final class Fault {
                 .filter(one -> one.scope().compareTo(sum.scope()) < 0)
                 .flatMap(one -> one.keys().stream())
                 .filter(sum.buckets()::containsKey)
-                .map(SeriesKey::error)
+                .map(RouteSeriesKey::error)
                 .collect(Collectors.toSet());
     }
 
@@ -384,8 +384,8 @@ final class Fault {
                 && cause.equals(other)) {
             // A failure does not explain why requests to other routes are refused.
             Set<String> routes =
-                    known.keys().stream().map(SeriesKey::route).collect(Collectors.toSet());
-            return next.keys().stream().map(SeriesKey::route).anyMatch(routes::contains);
+                    known.keys().stream().map(RouteSeriesKey::route).collect(Collectors.toSet());
+            return next.keys().stream().map(RouteSeriesKey::route).anyMatch(routes::contains);
         }
         return known.subject().service().equals(next.subject().service())
                 || graph.leadsTo(cause, other)
@@ -430,7 +430,7 @@ final class Fault {
         for (Anomaly anomaly : worstOfEachSubject(kind)) {
             CallGraph.Node suspect = graph.suspectOf(anomaly.subject());
             blame.merge(suspect, anomaly.harm(), Double::sum);
-            if (anomaly.subject().kind() == SeriesKey.Kind.NETWORK) {
+            if (anomaly.subject().kind() == RouteSeriesKey.Kind.NETWORK) {
                 blame.merge(
                         CallGraph.service(anomaly.subject().service()),
                         CALLER_BLAME * anomaly.harm(),
@@ -460,7 +460,7 @@ final class Fault {
         List<Anomaly> all = worstOfEachSubject(kind);
         return all.stream()
                 .filter(one ->
-                        one.subject().kind() == SeriesKey.Kind.CALLS
+                        one.subject().kind() == RouteSeriesKey.Kind.CALLS
                                 && one.harm() >= all.getFirst().harm() / 2)
                 .findFirst();
     }
@@ -488,7 +488,7 @@ final class Fault {
         return leading(kind).stream()
                 .map(Anomaly::subject)
                 .filter(subject -> subject.service().equals(service))
-                .map(SeriesKey::error)
+                .map(RouteSeriesKey::error)
                 .min(Comparator.naturalOrder())
                 .orElseThrow();
     }
@@ -553,7 +553,7 @@ final class Fault {
      * this fault is not a stop in traffic.
      */
     String silentConsumer() {
-        SeriesKey cause = cause(worst().kind()).subject();
+        RouteSeriesKey cause = cause(worst().kind()).subject();
         boolean isOnly =
                 worst().kind() == Anomaly.Kind.SILENCE
                         && mainOf(cause.service())
@@ -566,7 +566,7 @@ final class Fault {
      * a consumer, the other consumers of the service that stopped with it.
      */
     List<SilenceAnomaly> silences(SilenceAnomaly cause) {
-        Predicate<Anomaly> isConsumer = one -> one.subject().kind() != SeriesKey.Kind.REQUESTS;
+        Predicate<Anomaly> isConsumer = one -> one.subject().kind() != RouteSeriesKey.Kind.REQUESTS;
         List<Anomaly> others = mainOf(cause.subject().service()).filter(isConsumer).toList();
         return isConsumer.test(cause)
                 ? Stream.concat(Stream.of(cause), only(SilenceAnomaly.class, others))
@@ -643,7 +643,7 @@ final class Fault {
      * all routes together. These anomalies count the same requests, so only the worst is kept.
      */
     List<Anomaly> worstOfEachSubject(Anomaly.Kind kind) {
-        Map<SeriesKey, Anomaly> worst = new LinkedHashMap<>();
+        Map<RouteSeriesKey, Anomaly> worst = new LinkedHashMap<>();
         // Probes name the fault only if the requests of users do not show it.
         boolean hasUsers =
                 anomalies.stream()

@@ -1,10 +1,10 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.Share;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -38,7 +38,7 @@ final class IncidentChart {
      */
     static IncidentReport.Chart of(RatedIncident incident, Anomaly measured, boolean isEstimate) {
         SeriesSet series = incident.detected().series();
-        TimeGrid grid = series.grid();
+        StepGrid grid = series.grid();
         long start = incident.first().start();
         long lead = Math.max(LEAD_SECONDS, (incident.detected().end() - start) / 4);
         long from = Math.max(grid.firstSecond(), start - lead);
@@ -60,9 +60,9 @@ final class IncidentChart {
     }
 
     /** Adds the errors of earlier and later phases, which would otherwise look like a recovery. */
-    private static List<SeriesKey> keysOf(Anomaly measured, Fault fault) {
-        SeriesKey subject = measured.subject();
-        Stream<SeriesKey> ofPhases =
+    private static List<RouteSeriesKey> keysOf(Anomaly measured, Fault fault) {
+        RouteSeriesKey subject = measured.subject();
+        Stream<RouteSeriesKey> ofPhases =
                 fault.anomalies().stream()
                         .filter(one -> one instanceof ErrorAnomaly && one.kind() == measured.kind())
                         .filter(one -> !one.coincidesWith(measured))
@@ -86,7 +86,9 @@ final class IncidentChart {
                         "Error rate" + of,
                         "share",
                         (from, to) -> {
-                            Share share = new Share(all.between(from, to), own.between(from, to));
+                            BadRequestRate share =
+                                    new BadRequestRate(
+                                            all.between(from, to), own.between(from, to));
                             return share.all().stored() == 0 ? null : share.errorRate();
                         });
             }

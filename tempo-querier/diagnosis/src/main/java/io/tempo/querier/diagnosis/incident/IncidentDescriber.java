@@ -1,13 +1,13 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.names.MessageNormalizer;
+import io.tempo.querier.diagnosis.incident.IncidentFinder.Detail;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.incident.Incidents.Detail;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
@@ -47,7 +47,7 @@ final class IncidentDescriber {
     IncidentDescriber(
             RatedIncident rated,
             FilteredTraces filteredTraces,
-            LatestErrors latest,
+            ErrorCountCache latest,
             Set<Detail> details) {
         this.rated = rated;
         this.detected = rated.detected();
@@ -70,7 +70,7 @@ final class IncidentDescriber {
                 details.contains(Detail.MASKED_MESSAGE)
                         ? MessageNormalizer::ofMessage
                         : UnaryOperator.identity();
-        Optional<Findings> findings =
+        Optional<IncidentFindings> findings =
                 switch (detected.cause()) {
                     case ErrorAnomaly cause -> errors.describe(cause, withAttributes, messages);
                     case DelayAnomaly cause ->
@@ -85,7 +85,7 @@ final class IncidentDescriber {
     }
 
     private Incident incident(
-            Findings found, IncidentReport.Comparison compared, boolean isUnfiltered)
+            IncidentFindings found, IncidentReport.Comparison compared, boolean isUnfiltered)
             throws InterruptedException {
         OptionalDouble estimate =
                 found.measured() instanceof ErrorAnomaly measured
@@ -97,8 +97,8 @@ final class IncidentDescriber {
                         : wording.figure(found.measured());
         String environment = detected.series().environment().orElse("");
         String title = IncidentText.inEnvironment(environment, found.title());
-        Findings.Spans spans = found.spans();
-        Findings.Requests requests = found.requests();
+        IncidentFindings.Spans spans = found.spans();
+        IncidentFindings.Requests requests = found.requests();
         return new Incident(
                 detected.id().text(),
                 found.kind(),
@@ -132,8 +132,8 @@ final class IncidentDescriber {
     }
 
     /** Makes the times more precise than a step, from the first and last affected request. */
-    private IncidentReport.Time time(Findings.Requests requests) {
-        TimeGrid grid = detected.series().grid();
+    private IncidentReport.Time time(IncidentFindings.Requests requests) {
+        StepGrid grid = detected.series().grid();
         // The requests are those of the leading phase's kind, and say nothing about the others.
         List<DetectedIncident> alike =
                 detected.phases().stream().filter(one -> one.kind() == detected.kind()).toList();
@@ -168,7 +168,7 @@ final class IncidentDescriber {
     private IncidentReport.Release release(Anomaly cause) {
         CallGraph.Node suspect = fault.suspect(cause.kind());
         boolean isOwn = !suspect.isService() || suspect.name().equals(cause.subject().service());
-        return isOwn ? Releases.behind(cause, detected.series()).orElse(null) : null;
+        return isOwn ? ReleaseFinder.behind(cause, detected.series()).orElse(null) : null;
     }
 
     /**
@@ -233,13 +233,15 @@ final class IncidentDescriber {
      * the slow requests must then have made a further call.
      */
     private boolean waitsToRetry(Anomaly anomaly) {
-        SeriesKey subject = anomaly.subject();
+        RouteSeriesKey subject = anomaly.subject();
         if (!(detected.cause() instanceof ErrorAnomaly && anomaly instanceof DelayAnomaly delay)
-                || subject.kind() != SeriesKey.Kind.OWN_CODE) {
+                || subject.kind() != RouteSeriesKey.Kind.OWN_CODE) {
             return false;
         }
         SeriesSet series = detected.series();
-        return series.keysOf(subject.service(), key -> key.kind() == SeriesKey.Kind.CALLS).stream()
+        return series
+                .keysOf(subject.service(), key -> key.kind() == RouteSeriesKey.Kind.CALLS)
+                .stream()
                 .filter(key -> series.isInRoute(key, subject.route()))
                 .map(series::of)
                 .anyMatch(calls -> 2 * furtherCalls(calls, delay) >= delay.slow().requests());
@@ -247,7 +249,7 @@ final class IncidentDescriber {
 
     private static double furtherCalls(TimeSeries calls, Anomaly delay) {
         RequestSums inside = calls.between(delay.from(), delay.to());
-        double usual = calls.between(delay.from() - TimeGrid.USUAL, delay.from()).meanCalls();
+        double usual = calls.between(delay.from() - StepGrid.USUAL, delay.from()).meanCalls();
         return inside.calls() - inside.requests() * Math.max(1, usual);
     }
 }

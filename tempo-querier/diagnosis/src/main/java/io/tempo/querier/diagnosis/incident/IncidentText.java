@@ -1,12 +1,12 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.querier.diagnosis.errors.CountedError;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
+import io.tempo.querier.facts.EstimatedCount;
 import io.tempo.querier.facts.ReportNumbers;
 
 import java.time.Instant;
@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  *
  * @param services maps the full name of a service to the name that is shown
  */
-record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid grid) {
+record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid grid) {
 
     private static final int MAX_MESSAGE = 80;
     private static final int MAX_NAME = 60;
@@ -150,7 +150,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     /** Returns the title for a delay, such as "postgresql shop is slow for catalog". */
     String delay(DelayAnomaly delay, CallGraph.Node suspect) {
-        SeriesKey subject = delay.subject();
+        RouteSeriesKey subject = delay.subject();
         String owner = ownerOf(delay);
         CallGraph.Node called = graph.suspectOf(subject);
         boolean isNamed = !called.equals(CallGraph.service(subject.service()));
@@ -197,7 +197,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
             boolean isOngoing,
             boolean isTotal,
             boolean hasProbes) {
-        if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
+        if (silence.subject().kind() != RouteSeriesKey.Kind.REQUESTS) {
             return ownerOf(silence)
                     + (isOngoing ? " has taken " : " took ")
                     + (isTotal ? "no" : "hardly any")
@@ -234,7 +234,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         if (silences.stream()
                 .map(Anomaly::subject)
                 .allMatch(one ->
-                        one.kind() == SeriesKey.Kind.QUEUE
+                        one.kind() == RouteSeriesKey.Kind.QUEUE
                                 && one.otherService().equals(producer))) {
             // Consumers of the same operation share its messages, which were sent only once.
             Map<String, Long> sent = new HashMap<>();
@@ -250,8 +250,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                 + "about %s are missing"
                         .formatted(
                                 ReportNumbers.count(
-                                        new Count(missing, missing).rounded(),
-                                        silence.subject().kind() != SeriesKey.Kind.REQUESTS
+                                        new EstimatedCount(missing, missing).rounded(),
+                                        silence.subject().kind() != RouteSeriesKey.Kind.REQUESTS
                                                 ? "message"
                                                 : silence.isBlackout() ? "call" : "request"));
     }

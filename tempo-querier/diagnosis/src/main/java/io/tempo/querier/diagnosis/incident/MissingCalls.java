@@ -1,10 +1,10 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.Comparator;
@@ -37,11 +37,11 @@ final class MissingCalls {
     private MissingCalls() {}
 
     static List<Callee> of(DelayAnomaly delay, SeriesSet series) {
-        SeriesKey subject = delay.subject();
-        if (subject.kind() != SeriesKey.Kind.OWN_CODE || subject.route().isEmpty()) {
+        RouteSeriesKey subject = delay.subject();
+        if (subject.kind() != RouteSeriesKey.Kind.OWN_CODE || subject.route().isEmpty()) {
             return List.of();
         }
-        int first = delay.from() - TimeGrid.USUAL;
+        int first = delay.from() - StepGrid.USUAL;
         TimeSeries requests = series.requestsTo(subject);
         double before = requests.between(first, delay.from()).requests();
         double inside = requests.between(delay.from(), delay.to()).requests();
@@ -50,7 +50,7 @@ final class MissingCalls {
                 .keysOf(
                         subject.service(),
                         key ->
-                                key.kind() == SeriesKey.Kind.CALLS
+                                key.kind() == RouteSeriesKey.Kind.CALLS
                                         && key.route().equals(subject.route()))
                 .stream()
                 .filter(key -> {
@@ -76,15 +76,15 @@ final class MissingCalls {
      */
     private static String routeOf(
             CallGraph.Node callee, DelayAnomaly delay, SeriesSet series, double scale) {
-        ToDoubleFunction<SeriesKey> lost =
+        ToDoubleFunction<RouteSeriesKey> lost =
                 key -> {
                     TimeSeries requests = series.of(key);
                     return scale
-                                    * requests.between(delay.from() - TimeGrid.USUAL, delay.from())
+                                    * requests.between(delay.from() - StepGrid.USUAL, delay.from())
                                             .requests()
                             - requests.between(delay.from(), delay.to()).requests();
                 };
-        List<SeriesKey> routes =
+        List<RouteSeriesKey> routes =
                 series.keysOf(
                         callee.name(),
                         key ->

@@ -5,7 +5,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.Quantiles;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
@@ -67,15 +67,15 @@ final class PoolSearch {
      * Returns the key of an error's pool. A pool has one service and dependency, and so one root
      * cause.
      */
-    static SeriesKey subjectOf(SeriesKey error) {
+    static RouteSeriesKey subjectOf(RouteSeriesKey error) {
         return subjectOf(error, Anomaly.Scope.POOL_MARK + error.service());
     }
 
-    private static SeriesKey subjectOf(SeriesKey error, String name) {
-        return new SeriesKey(
+    private static RouteSeriesKey subjectOf(RouteSeriesKey error, String name) {
+        return new RouteSeriesKey(
                         error.service(),
                         "",
-                        SeriesKey.Kind.FAILURES,
+                        RouteSeriesKey.Kind.FAILURES,
                         error.peer(),
                         "",
                         "",
@@ -87,8 +87,8 @@ final class PoolSearch {
     }
 
     /** Returns a subject's pools in the times of the harmful {@code singles}, the worst first. */
-    List<Anomaly> poolsOf(SeriesKey subject, List<Anomaly> singles) {
-        List<SeriesKey> keys = failingErrorsOf(subject);
+    List<Anomaly> poolsOf(RouteSeriesKey subject, List<Anomaly> singles) {
+        List<RouteSeriesKey> keys = failingErrorsOf(subject);
         RangeSet<Integer> times = TreeRangeSet.create();
         singles.stream()
                 .filter(Anomaly::isHarmful)
@@ -104,23 +104,24 @@ final class PoolSearch {
     }
 
     /** Errors that never fail a request, such as refusals, make incidents of their own. */
-    private List<SeriesKey> failingErrorsOf(SeriesKey subject) {
-        List<SeriesKey> keys =
+    private List<RouteSeriesKey> failingErrorsOf(RouteSeriesKey subject) {
+        List<RouteSeriesKey> keys =
                 series.keysOf(
                         subject.service(),
                         key -> key.kind().isError() && subjectOf(key).equals(subject));
         Set<String> failing =
                 keys.stream()
-                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
-                        .map(SeriesKey::error)
+                        .filter(key -> key.kind() == RouteSeriesKey.Kind.FAILURES)
+                        .map(RouteSeriesKey::error)
                         .collect(Collectors.toSet());
         return keys.stream().filter(key -> failing.contains(key.error())).toList();
     }
 
     /** Searches the sum of the errors that do not stand out between two steps. */
-    private List<Anomaly> poolsIn(SeriesKey subject, List<SeriesKey> keys, int from, int to) {
+    private List<Anomaly> poolsIn(
+            RouteSeriesKey subject, List<RouteSeriesKey> keys, int from, int to) {
         Map<String, Double> counts = new HashMap<>();
-        for (SeriesKey key : keys) {
+        for (RouteSeriesKey key : keys) {
             counts.computeIfAbsent(
                     key.error(), error -> rates.of(key.service(), error).stored(from, to));
         }
@@ -129,8 +130,8 @@ final class PoolSearch {
             return List.of();
         }
         double most = OUTLIER_FACTOR * Quantiles.median().compute(counts.values());
-        Predicate<SeriesKey> isSimilar = key -> counts.getOrDefault(key.error(), 0.0) <= most;
-        List<SeriesKey> similar = keys.stream().filter(isSimilar).toList();
+        Predicate<RouteSeriesKey> isSimilar = key -> counts.getOrDefault(key.error(), 0.0) <= most;
+        List<RouteSeriesKey> similar = keys.stream().filter(isSimilar).toList();
         List<Anomaly> rough = detect(subject, similar, from, to);
         if (rough.isEmpty()) {
             return rough;
@@ -140,14 +141,14 @@ final class PoolSearch {
         Anomaly worst = rough.getFirst();
         Map<Boolean, Set<String>> noisyByUsual =
                 similar.stream()
-                        .map(SeriesKey::operation)
+                        .map(RouteSeriesKey::operation)
                         .distinct()
                         .filter(operation -> rates.hadManyErrors(operation, worst))
                         .collect(
                                 Collectors.partitioningBy(
                                         operation -> rates.failsAsUsual(operation, worst),
                                         Collectors.toSet()));
-        List<SeriesKey> unusual =
+        List<RouteSeriesKey> unusual =
                 keys.stream()
                         // Without an anomaly of its own, a frequent error would count nowhere.
                         .filter(key ->
@@ -167,7 +168,7 @@ final class PoolSearch {
      *     own
      */
     private Optional<List<Anomaly>> split(
-            List<SeriesKey> keys, List<Anomaly> whole, Set<String> noisy, int splits) {
+            List<RouteSeriesKey> keys, List<Anomaly> whole, Set<String> noisy, int splits) {
         if (whole.isEmpty()
                 || rates.unusualErrorsOf(whole.getFirst()).size() < ErrorPools.LEAST_ERRORS) {
             return Optional.empty();
@@ -178,21 +179,24 @@ final class PoolSearch {
                         .findFirst()
                         .orElse(whole.getFirst());
         // Operations come first, since a rare error of the other fault can fall into the window.
-        Set<SeriesKey> operations = ConfinedErrors.among(keys, pool, series, SeriesKey::operation);
+        Set<RouteSeriesKey> operations =
+                ConfinedErrors.among(keys, pool, series, RouteSeriesKey::operation);
         boolean byMessage =
                 operations.isEmpty()
                         && keys.stream().noneMatch(key -> noisy.contains(key.operation()));
-        Set<SeriesKey> confined =
-                byMessage ? ConfinedErrors.among(keys, pool, series, SeriesKey::error) : operations;
+        Set<RouteSeriesKey> confined =
+                byMessage
+                        ? ConfinedErrors.among(keys, pool, series, RouteSeriesKey::error)
+                        : operations;
         if (confined.isEmpty() || splits == 0) {
             return Optional.of(whole).filter(_ -> confined.isEmpty());
         }
         List<Anomaly> parts = new ArrayList<>();
         List<Anomaly> halves = new ArrayList<>();
         for (boolean isConfined : List.of(false, true)) {
-            List<SeriesKey> some =
+            List<RouteSeriesKey> some =
                     keys.stream().filter(key -> confined.contains(key) == isConfined).toList();
-            SeriesKey subject =
+            RouteSeriesKey subject =
                     subjectOf(
                             pool.subject(),
                             pool.subject().error() + (isConfined ? "/" + splits : ""));
@@ -237,7 +241,8 @@ final class PoolSearch {
         return all.stored(from, to) - rateOutside * requests.stored(from, to) < smaller / 2;
     }
 
-    private List<Anomaly> detect(SeriesKey subject, List<SeriesKey> keys, int from, int to) {
+    private List<Anomaly> detect(
+            RouteSeriesKey subject, List<RouteSeriesKey> keys, int from, int to) {
         return AnomalyDetector.inSum(series, subject, keys).stream()
                 .filter(pool -> pool.isHarmful() && pool.kind() == Anomaly.Kind.FAILURES)
                 .filter(pool -> pool.from() < to && from < pool.to())

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -127,7 +127,7 @@ record RatedIncident(
 
     /** Returns whether the fault, with its earlier occurrences, has become the baseline. */
     boolean hasLastedADay() {
-        return detected.end() - first.start() >= TimeGrid.DAY_SECONDS;
+        return detected.end() - first.start() >= StepGrid.DAY_SECONDS;
     }
 
     /**

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.querier.diagnosis.incident.series.Baseline;
 import io.tempo.querier.diagnosis.incident.series.Signal;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.List;
 
@@ -51,8 +51,8 @@ final class RouteMix {
             predicted += all * badBefore / allBefore;
             ratio +=
                     Math.signum(bad - all * share)
-                            * (Occurrences.divergence(bad, all, share)
-                                    + Occurrences.divergence(badBefore, allBefore, share));
+                            * (ErrorFrequencies.divergence(bad, all, share)
+                                    + ErrorFrequencies.divergence(badBefore, allBefore, share));
             excess += bad - all * share;
             variance += all * allBefore * share * (1 - share) / (total - 1);
         }

@@ -1,12 +1,12 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.SlowestSeries;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.facts.plan.ReadBudget;
 
@@ -32,7 +32,7 @@ final class SeriesReader {
     private final long rangeEnd;
 
     /** The series of the coarse steps; null until they are read. */
-    private SeriesList coarse;
+    private RouteSeriesAccumulator coarse;
 
     /** The result of the latest {@link #detect}, and this request's copy of its series. */
     private Search latest;
@@ -40,7 +40,7 @@ final class SeriesReader {
     private SeriesSet searched;
 
     /** All that a {@link Search} depends on besides the spans. No filter is part of it. */
-    private record SearchKey(TimeGrid grid, int arrivedStep, boolean isLong) {}
+    private record SearchKey(StepGrid grid, int arrivedStep, boolean isLong) {}
 
     /**
      * The anomalies among all traces, which requests share. Immutable.
@@ -68,7 +68,7 @@ final class SeriesReader {
      * @param arrivedSecond all spans before this second have arrived
      * @param isLong whether only the {@link SlowestSeries} are searched for slowdowns
      */
-    List<DetectedIncident> detect(TimeGrid grid, long arrivedSecond, boolean isLong)
+    List<DetectedIncident> detect(StepGrid grid, long arrivedSecond, boolean isLong)
             throws InterruptedException {
         SearchKey key = new SearchKey(grid, grid.stepOf(arrivedSecond), isLong);
         DiagnosisFilter time = timeOf(grid.firstSecond(), grid.second(grid.steps()));
@@ -86,14 +86,15 @@ final class SeriesReader {
     }
 
     private Search search(SearchKey key) throws InterruptedException {
-        TimeGrid grid = key.grid;
+        StepGrid grid = key.grid;
         if (coarse == null && grid.coarseSteps() > 0) {
-            coarse = routes(grid.firstSecond(), grid.fineSecond(), TimeGrid.COARSE_SECONDS);
+            coarse = routes(grid.firstSecond(), grid.fineSecond(), StepGrid.COARSE_SECONDS);
         }
-        SeriesList fine = routes(grid.fineSecond(), grid.second(grid.steps()), stepSeconds);
-        List<SeriesList> lists = coarse == null ? List.of(fine) : List.of(coarse, fine);
+        RouteSeriesAccumulator fine =
+                routes(grid.fineSecond(), grid.second(grid.steps()), stepSeconds);
+        List<RouteSeriesAccumulator> lists = coarse == null ? List.of(fine) : List.of(coarse, fine);
         searched = of(grid, lists);
-        Set<SeriesKey> skipped = key.isLong ? SlowestSeries.beyondLimit(searched) : Set.of();
+        Set<RouteSeriesKey> skipped = key.isLong ? SlowestSeries.beyondLimit(searched) : Set.of();
         List<ErrorPools.Pooled> anomalies = new ArrayList<>();
         for (SeriesSet one : searched.byEnvironment()) {
             anomalies.add(DetectedIncident.anomaliesIn(one, skipped, key.arrivedStep));
@@ -103,7 +104,7 @@ final class SeriesReader {
                 anomalies,
                 !skipped.isEmpty(),
                 fine.isOverfull(),
-                lists.stream().mapToLong(SeriesList::memoryBytes).sum());
+                lists.stream().mapToLong(RouteSeriesAccumulator::memoryBytes).sum());
     }
 
     /** Returns whether some series were not searched for slowdowns. */
@@ -116,16 +117,17 @@ final class SeriesReader {
         return latest.isOverfull;
     }
 
-    SeriesSet of(TimeGrid grid, SeriesList list) {
+    SeriesSet of(StepGrid grid, RouteSeriesAccumulator list) {
         return of(grid, List.of(list));
     }
 
-    private SeriesSet of(TimeGrid grid, List<SeriesList> lists) {
+    private SeriesSet of(StepGrid grid, List<RouteSeriesAccumulator> lists) {
         Stream<SeriesSet.Term> terms = lists.stream().flatMap(SeriesSet::termsOf);
         return SeriesSet.of(grid, terms, session::holdJoin);
     }
 
-    private SeriesList routes(long start, long end, int step) throws InterruptedException {
+    private RouteSeriesAccumulator routes(long start, long end, int step)
+            throws InterruptedException {
         return session.routes(timeOf(start, end), step);
     }
 
@@ -168,8 +170,8 @@ final class SeriesReader {
         int step =
                 isSmall
                         ? HISTORY_STEP_SECONDS
-                        : TimeGrid.summedStepFor(Math.max(stepSeconds, TimeGrid.COARSE_SECONDS));
-        TimeGrid grid = TimeGrid.covering(start, end, step);
+                        : StepGrid.summedStepFor(Math.max(stepSeconds, StepGrid.COARSE_SECONDS));
+        StepGrid grid = StepGrid.covering(start, end, step);
         return of(grid, routes(grid.firstSecond(), grid.second(grid.steps()), step));
     }
 }

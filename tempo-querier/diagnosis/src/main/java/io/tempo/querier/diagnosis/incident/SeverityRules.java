@@ -4,9 +4,9 @@ import com.google.common.collect.EnumMultiset;
 import com.google.common.collect.Multiset;
 
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ final class SeverityRules {
                     new Rule(3600, 30, 0.1, Reference.SAME_TIME_YESTERDAY, 1));
 
     /** The day before is an hour longer than a day, since daily jobs do not start on time. */
-    static final int HISTORY_SECONDS = TimeGrid.DAY_SECONDS + TimeGrid.HOUR_SECONDS;
+    static final int HISTORY_SECONDS = StepGrid.DAY_SECONDS + StepGrid.HOUR_SECONDS;
 
     /** Today and the reference are compared in windows of at least this length. */
     private static final int WINDOW_SECONDS = 600;
@@ -87,7 +87,7 @@ final class SeverityRules {
     private static final int SILENT_SECONDS = 180;
 
     /** A service that pauses for so long runs on demand, and may be silent for any time. */
-    static final int IDLE_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
+    static final int IDLE_SECONDS = 3 * StepGrid.HOUR_SECONDS;
 
     /** A consumer may pause for less than this while messages are sent, as when it is restarted. */
     private static final int BACKLOG_SECONDS = 300;
@@ -210,7 +210,7 @@ final class SeverityRules {
      */
     private double longestPause(SilenceAnomaly silence) throws InterruptedException {
         SeriesSet series = history.series();
-        TimeGrid grid = series.grid();
+        StepGrid grid = series.grid();
         TimeSeries requests = series.sum(silence.keys());
         TimeSeries ofTenant = series.ofAllEnvironments().allRequests();
         int first = grid.stepOf(silence.period().startSecond() - HISTORY_SECONDS);
@@ -219,7 +219,7 @@ final class SeverityRules {
         double remaining = silence.arrived().stored() / (double) silence.period().seconds();
         // A few requests per step are too noisy, so rates are compared over a longer time.
         long window =
-                (long) Math.min(TimeGrid.HOUR_SECONDS, SilenceDetector.LEAST_MISSING / remaining);
+                (long) Math.min(StepGrid.HOUR_SECONDS, SilenceDetector.LEAST_MISSING / remaining);
         double longest = 0;
         double pause = 0;
         for (int step = first; step < end; step++) {
@@ -244,16 +244,16 @@ final class SeverityRules {
         return longest;
     }
 
-    private static double rate(TimeSeries requests, TimeGrid grid, int step) {
+    private static double rate(TimeSeries requests, StepGrid grid, int step) {
         return requests.stored(step, step + 1) / (double) grid.seconds(step, step + 1);
     }
 
     /** The requests that an anomaly is about, and those among them that are affected. */
-    private record Counts(TimeGrid grid, TimeSeries all, TimeSeries affected) {
+    private record Counts(StepGrid grid, TimeSeries all, TimeSeries affected) {
 
-        static Counts of(Anomaly anomaly, Map<SeriesKey, Integer> buckets, SeriesSet series) {
+        static Counts of(Anomaly anomaly, Map<RouteSeriesKey, Integer> buckets, SeriesSet series) {
             TimeSeries affected = series.sumAligned(buckets, THRESHOLD);
-            SeriesKey subject = anomaly.subject();
+            RouteSeriesKey subject = anomaly.subject();
             return new Counts(
                     series.grid(),
                     anomaly instanceof ErrorAnomaly ? series.requestsTo(subject) : affected,
@@ -349,10 +349,10 @@ final class SeverityRules {
                         List.of(window, bucket),
                         _ -> worst(start - HISTORY_SECONDS, last, window, bucket));
             }
-            long yesterday = today.grid.second(end) - TimeGrid.DAY_SECONDS;
+            long yesterday = today.grid.second(end) - StepGrid.DAY_SECONDS;
             return worst(
-                    yesterday - TimeGrid.HOUR_SECONDS,
-                    Math.min(start, yesterday + TimeGrid.HOUR_SECONDS),
+                    yesterday - StepGrid.HOUR_SECONDS,
+                    Math.min(start, yesterday + StepGrid.HOUR_SECONDS),
                     window,
                     bucket);
         }
@@ -361,13 +361,15 @@ final class SeverityRules {
          * Returns the series to compare with: for errors, those with any error of their kind,
          * except the usual ones, which would hide a new error.
          */
-        private Map<SeriesKey, Integer> comparable(SeriesSet series) {
-            Map<SeriesKey, Integer> buckets = new HashMap<>(anomaly.buckets());
+        private Map<RouteSeriesKey, Integer> comparable(SeriesSet series) {
+            Map<RouteSeriesKey, Integer> buckets = new HashMap<>(anomaly.buckets());
             if (anomaly instanceof ErrorAnomaly errors) {
                 ErrorRates rates = new ErrorRates(incident.series());
                 String route = errors.subject().route();
-                SeriesKey.Kind kind =
-                        errors.fails() ? SeriesKey.Kind.FAILURES : SeriesKey.Kind.OTHER_ERRORS;
+                RouteSeriesKey.Kind kind =
+                        errors.fails()
+                                ? RouteSeriesKey.Kind.FAILURES
+                                : RouteSeriesKey.Kind.OTHER_ERRORS;
                 series
                         .keysOf(
                                 errors.subject().service(),

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 
 import java.util.Map;
@@ -22,9 +22,9 @@ import java.util.function.IntToDoubleFunction;
  *     requests is assumed to be proportional to this value
  */
 record SilenceAnomaly(
-        SeriesKey subject,
-        Period period,
-        Map<SeriesKey, Integer> buckets,
+        RouteSeriesKey subject,
+        AnomalyPeriod period,
+        Map<RouteSeriesKey, Integer> buckets,
         boolean isHarmful,
         boolean isBlackout,
         boolean isAnswering,
@@ -52,7 +52,7 @@ record SilenceAnomaly(
 
     /** Returns whether a consumer stopped while messages were still sent to it. */
     boolean hasProducers() {
-        return subject.kind() == SeriesKey.Kind.QUEUE;
+        return subject.kind() == RouteSeriesKey.Kind.QUEUE;
     }
 
     /** Returns whether both are stops in the traffic of one service that began together. */

@@ -1,11 +1,11 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,7 +19,7 @@ final class SilenceDescriber {
 
     private SilenceDescriber() {}
 
-    static Findings describe(
+    static IncidentFindings describe(
             DetectedIncident detected, SilenceAnomaly cause, IncidentText wording) {
         SeriesSet series = detected.series();
         Fault fault = detected.fault();
@@ -27,20 +27,20 @@ final class SilenceDescriber {
         // the time.
         boolean isTotal = series.sum(cause.keys()).stored(cause.from() + 1, cause.to() - 1) == 0;
         String service = cause.subject().service();
-        List<SeriesKey> probes =
+        List<RouteSeriesKey> probes =
                 series.keys().stream()
                         .filter(key -> key.isProbe() && key.kind().isTraffic())
                         .filter(key -> service.isEmpty() || key.service().equals(service))
                         .toList();
         boolean hasProbes = series.sum(probes).stored(cause.from() + 1, cause.to() - 1) > 0;
-        SeriesKey busiest =
+        RouteSeriesKey busiest =
                 Collections.max(
                         cause.keys(),
-                        Comparator.comparing((SeriesKey key) -> !key.isProbe())
+                        Comparator.comparing((RouteSeriesKey key) -> !key.isProbe())
                                 .thenComparingDouble(key ->
                                         series.of(key)
                                                 .stored(
-                                                        cause.from() - TimeGrid.USUAL,
+                                                        cause.from() - StepGrid.USUAL,
                                                         cause.from())));
         String operation = service.isEmpty() ? "" : busiest.route();
         String query =
@@ -52,7 +52,7 @@ final class SilenceDescriber {
                                         : OperationNamer.condition(service, operation))
                                 + " }";
         RequestSums arrived = cause.arrived();
-        return new Findings(
+        return new IncidentFindings(
                 IncidentKind.FEWER_CALLS,
                 cause,
                 fault.inOneRoute(cause, SilenceAnomaly.class),
@@ -60,8 +60,8 @@ final class SilenceDescriber {
                         cause, fault.silentConsumer(), detected.isOngoing(), isTotal, hasProbes),
                 wording.missing(fault.silences(cause), detected.end()),
                 null,
-                new Findings.Spans(operation, query, query, null, List.of()),
-                new Findings.Requests(
+                new IncidentFindings.Spans(operation, query, query, null, List.of()),
+                new IncidentFindings.Requests(
                         Math.round(arrived.requests()),
                         arrived.requests() != arrived.stored(),
                         List.of(),

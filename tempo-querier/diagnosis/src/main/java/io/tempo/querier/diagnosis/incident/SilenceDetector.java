@@ -3,12 +3,12 @@ package io.tempo.querier.diagnosis.incident;
 import com.google.common.collect.Maps;
 import com.google.common.math.Quantiles;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
-import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ final class SilenceDetector {
     private static final int UNUSUAL_PAUSES = 2;
 
     private final SeriesSet series;
-    private final TimeGrid grid;
+    private final StepGrid grid;
 
     private final int steps;
     private final List<SilenceAnomaly> found = new ArrayList<>();
@@ -78,8 +78,8 @@ final class SilenceDetector {
      */
     private record Traffic(
             boolean isOfAllServices,
-            SeriesKey subject,
-            List<SeriesKey> keys,
+            RouteSeriesKey subject,
+            List<RouteSeriesKey> keys,
             TimeSeries requests,
             Exposure exposure) {}
 
@@ -106,7 +106,7 @@ final class SilenceDetector {
     static List<SilenceAnomaly> in(SeriesSet series, int steps) {
         SilenceDetector search = new SilenceDetector(series, steps);
         // Anomalies outlive the request, so their functions must not refer to its series.
-        TimeGrid grid = series.grid();
+        StepGrid grid = series.grid();
         if (series.services().size() > 1) {
             search.addRequests(
                     true,
@@ -134,12 +134,12 @@ final class SilenceDetector {
             search.addRequests(
                     false,
                     service,
-                    series.keysOf(service, key -> key.kind() == SeriesKey.Kind.REQUESTS),
+                    series.keysOf(service, key -> key.kind() == RouteSeriesKey.Kind.REQUESTS),
                     time);
-            for (SeriesKey consumer :
+            for (RouteSeriesKey consumer :
                     series.keysOf(
                             service,
-                            key -> key.kind() == SeriesKey.Kind.MESSAGES && !key.isProbe())) {
+                            key -> key.kind() == RouteSeriesKey.Kind.MESSAGES && !key.isProbe())) {
                 search.addConsumer(consumer, time);
             }
         }
@@ -151,9 +151,9 @@ final class SilenceDetector {
      * show the silence sooner, and also where users are too few to show it.
      */
     private void addRequests(
-            boolean isOfAllServices, String service, List<SeriesKey> keys, Exposure time) {
-        SeriesKey subject = SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS);
-        List<SeriesKey> ofUsers = keys.stream().filter(key -> !key.isProbe()).toList();
+            boolean isOfAllServices, String service, List<RouteSeriesKey> keys, Exposure time) {
+        RouteSeriesKey subject = RouteSeriesKey.of(service, "", RouteSeriesKey.Kind.REQUESTS);
+        List<RouteSeriesKey> ofUsers = keys.stream().filter(key -> !key.isProbe()).toList();
         TimeSeries users =
                 isOfAllServices && ofUsers.size() == keys.size()
                         ? series.allRequests()
@@ -184,20 +184,20 @@ final class SilenceDetector {
                         <= 2 * SILENT_SHARE * perSecond(requests, first, silence.from());
     }
 
-    private void addConsumer(SeriesKey consumer, Exposure time) {
-        List<SeriesKey> queues =
+    private void addConsumer(RouteSeriesKey consumer, Exposure time) {
+        List<RouteSeriesKey> queues =
                 series.keysOf(
                         consumer.service(),
                         key ->
-                                key.kind() == SeriesKey.Kind.QUEUE
+                                key.kind() == RouteSeriesKey.Kind.QUEUE
                                         && key.route().equals(consumer.route()));
-        Set<SeriesKey> producers = new LinkedHashSet<>();
-        for (SeriesKey queue : queues) {
+        Set<RouteSeriesKey> producers = new LinkedHashSet<>();
+        for (RouteSeriesKey queue : queues) {
             producers.addAll(
                     series.keysOf(
                             queue.otherService(),
                             key ->
-                                    key.kind() == SeriesKey.Kind.SENDING
+                                    key.kind() == RouteSeriesKey.Kind.SENDING
                                             && key.operation().equals(queue.operation())));
         }
         TimeSeries sent = series.sum(producers);
@@ -296,12 +296,12 @@ final class SilenceDetector {
         return Optional.of(
                 new SilenceAnomaly(
                         traffic.subject,
-                        new Period(
+                        new AnomalyPeriod(
                                 grid,
                                 from,
                                 to,
                                 isOver,
-                                (int) Math.min(TimeGrid.SLICE, 3 / perStep)),
+                                (int) Math.min(StepGrid.SLICE, 3 / perStep)),
                         Maps.toMap(traffic.keys, _ -> 0),
                         !isLeftAlone(traffic, first, from, to)
                                 || (isLong && came.requests() <= expected / 50),
@@ -332,9 +332,9 @@ final class SilenceDetector {
 
     /** Returns whether the same traffic also stopped at about the same time on the day before. */
     static boolean stoppedADayBefore(SilenceAnomaly silence, SeriesSet history) {
-        TimeGrid grid = history.grid();
-        long start = silence.period().startSecond() - TimeGrid.DAY_SECONDS;
-        long margin = Math.max(TimeGrid.COARSE_SECONDS, 2L * silence.period().grid().stepSeconds());
+        StepGrid grid = history.grid();
+        long start = silence.period().startSecond() - StepGrid.DAY_SECONDS;
+        long margin = Math.max(StepGrid.COARSE_SECONDS, 2L * silence.period().grid().stepSeconds());
         TimeSeries requests = history.sum(silence.keys());
         double before =
                 requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
@@ -351,7 +351,8 @@ final class SilenceDetector {
     private boolean anyGoesOn(int first, int from, int to) {
         return series.services().stream()
                 .map(service ->
-                        series.requestsTo(SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS)))
+                        series.requestsTo(
+                                RouteSeriesKey.of(service, "", RouteSeriesKey.Kind.REQUESTS)))
                 .anyMatch(one ->
                         one.stored(from + 1, to)
                                 > 2
@@ -365,9 +366,9 @@ final class SilenceDetector {
      * service were down, they would still try.
      */
     private boolean isLeftAlone(Traffic traffic, int first, int from, int to) {
-        TimeSeries calls = ofCallers(traffic, SeriesKey.Kind.CALLS::equals);
+        TimeSeries calls = ofCallers(traffic, RouteSeriesKey.Kind.CALLS::equals);
         double usual = calls.between(first, from).calls();
-        return traffic.subject.kind() == SeriesKey.Kind.REQUESTS
+        return traffic.subject.kind() == RouteSeriesKey.Kind.REQUESTS
                 && usual >= traffic.requests.between(first, from).requests() / 2
                 && calls.between(from, to).calls() / (double) grid.seconds(from, to)
                         < usual / (double) grid.seconds(first, from) / 2;
@@ -375,14 +376,16 @@ final class SilenceDetector {
 
     /** Returns whether other services still call a silent one with success, as often as usual. */
     private boolean isAnswering(Traffic traffic, int first, int from, int to) {
-        if (traffic.isOfAllServices || traffic.subject.kind() != SeriesKey.Kind.REQUESTS) {
+        if (traffic.isOfAllServices || traffic.subject.kind() != RouteSeriesKey.Kind.REQUESTS) {
             return false;
         }
-        TimeSeries calls = ofCallers(traffic, SeriesKey.Kind.CALLS::equals);
+        TimeSeries calls = ofCallers(traffic, RouteSeriesKey.Kind.CALLS::equals);
         RequestSums made = calls.between(from, to);
         double succeeded =
                 made.calls()
-                        - ofCallers(traffic, SeriesKey.Kind::isError).between(from, to).calls();
+                        - ofCallers(traffic, RouteSeriesKey.Kind::isError)
+                                .between(from, to)
+                                .calls();
         double expected =
                 calls.between(first, from).calls()
                         * (double) grid.seconds(from, to)
@@ -393,7 +396,7 @@ final class SilenceDetector {
     }
 
     /** Adds up what other services record about their calls to the service of some traffic. */
-    private TimeSeries ofCallers(Traffic traffic, Predicate<SeriesKey.Kind> kinds) {
+    private TimeSeries ofCallers(Traffic traffic, Predicate<RouteSeriesKey.Kind> kinds) {
         CallGraph.Node silent = CallGraph.service(traffic.subject.service());
         return series.sum(
                 series.keys().stream()
@@ -422,7 +425,7 @@ final class SilenceDetector {
      * between consecutive minutes, because an earlier incident distorts only two of these.
      */
     private static double dispersion(Traffic traffic, double storedRate, int first, int end) {
-        int length = Math.clamp((end - first) / 10, 1, TimeGrid.SLICE / 5);
+        int length = Math.clamp((end - first) / 10, 1, StepGrid.SLICE / 5);
         IntToDoubleFunction excess =
                 to ->
                         traffic.requests.stored(to - length, to)
@@ -463,7 +466,7 @@ final class SilenceDetector {
      * and the rate at the end. So a batch job that began in between has the rate 0.
      */
     private static double rate(Traffic traffic, int first, int end) {
-        int length = Math.clamp((end - first) / 8, 1, TimeGrid.SLICE);
+        int length = Math.clamp((end - first) / 8, 1, StepGrid.SLICE);
         double[] slices =
                 IntStream.iterate(end, to -> to - length >= first, to -> to - length)
                         .filter(to -> traffic.exposure.between(to - length, to) > 0)

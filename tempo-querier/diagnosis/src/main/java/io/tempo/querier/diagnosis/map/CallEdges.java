@@ -12,7 +12,7 @@ import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.EstimatedCount;
 import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class CallEdges {
      */
     private static final long ARRIVING_SECONDS = 15;
 
-    private final MapSource source;
+    private final ServiceMapQueries source;
     private final DiagnosisFilter traces;
 
     private final Callees callees = new Callees();
@@ -53,7 +53,7 @@ final class CallEdges {
 
     private record Ends(String from, String to) {}
 
-    CallEdges(MapSource source, DiagnosisFilter traces) {
+    CallEdges(ServiceMapQueries source, DiagnosisFilter traces) {
         this.source = source;
         this.traces = traces;
     }
@@ -235,10 +235,11 @@ final class CallEdges {
                     SpanQueries.where(
                             traces.everything(),
                             "kind = producer && span:outcome != \"ok\"",
-                            " | count_over_time() by (" + MapFields.SERVICE + ")");
+                            " | count_over_time() by (" + ServiceMapFields.SERVICE + ")");
             failingProducers =
                     source.measure(query).stream()
-                            .map(series -> KeyValues.text(series.labels(), MapFields.SERVICE))
+                            .map(series ->
+                                    KeyValues.text(series.labels(), ServiceMapFields.SERVICE))
                             .collect(toSet());
         }
         return failingProducers;
@@ -248,7 +249,10 @@ final class CallEdges {
         return sum(groups, wanted).rounded();
     }
 
-    private static Count sum(List<CallGroup> groups, Predicate<CallGroup> wanted) {
-        return groups.stream().filter(wanted).map(CallGroup::calls).reduce(Count.NONE, Count::plus);
+    private static EstimatedCount sum(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return groups.stream()
+                .filter(wanted)
+                .map(CallGroup::calls)
+                .reduce(EstimatedCount.NONE, EstimatedCount::plus);
     }
 }

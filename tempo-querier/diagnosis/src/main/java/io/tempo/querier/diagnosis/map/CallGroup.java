@@ -1,21 +1,21 @@
 package io.tempo.querier.diagnosis.map;
 
-import static io.tempo.querier.diagnosis.map.MapFields.CALLER;
-import static io.tempo.querier.diagnosis.map.MapFields.OUTCOME;
-import static io.tempo.querier.diagnosis.map.MapFields.SERVICE;
-import static io.tempo.querier.diagnosis.map.MapFields.TARGET;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.CALLER;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.OUTCOME;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.SERVICE;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.TARGET;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.calls.CallIntrinsics;
 import io.tempo.core.calls.CallTarget;
-import io.tempo.core.calls.Calls;
-import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.DurationBuckets;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CallCounts;
-import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.EstimatedCount;
 import io.tempo.querier.facts.Histogram;
 
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ record CallGroup(
         String callee,
         CallTarget target,
         SpanOutcome outcome,
-        Count calls,
+        EstimatedCount calls,
         List<Weighted> durations) {
     /**
      * A number of calls below this is treated as zero. Weighted counts are added and subtracted as
@@ -75,7 +75,8 @@ record CallGroup(
             double calls = sum(all);
             if (calls > LEAST_CALLS) {
                 boolean isExact = all.stream().allMatch(one -> Math.abs(one.weight) == 1);
-                groups.addAll(of(group.service(), group.call(), Count.of(calls, isExact), all));
+                groups.addAll(
+                        of(group.service(), group.call(), EstimatedCount.of(calls, isExact), all));
             }
         });
         // Any edge of a caller may have lost calls to its folded group. And without the addresses
@@ -111,7 +112,7 @@ record CallGroup(
         return all.stream().mapToDouble(one -> one.weight * (double) one.durations.total()).sum();
     }
 
-    CallGroup withCalls(Count other) {
+    CallGroup withCalls(EstimatedCount other) {
         return new CallGroup(caller, callee, target, outcome, other, durations);
     }
 
@@ -120,7 +121,7 @@ record CallGroup(
      * precomputed. These do not connect a caller and a callee in different blocks, so the counts
      * are marked as estimates.
      */
-    static List<CallGroup> ofRollups(MapSource source, DiagnosisFilter time)
+    static List<CallGroup> ofRollups(ServiceMapQueries source, DiagnosisFilter time)
             throws InterruptedException {
         String count =
                 " | count_over_time() by ("
@@ -128,7 +129,8 @@ record CallGroup(
                         + ")";
         List<CallGroup> groups = new ArrayList<>();
         for (Series series :
-                source.measure(SpanQueries.where(time.everything(), Calls.CONDITION, count))) {
+                source.measure(
+                        SpanQueries.where(time.everything(), CallIntrinsics.CONDITION, count))) {
             List<KeyValue> fields = series.labels();
             SpanDimensions.Call call =
                     new SpanDimensions.Call(
@@ -136,14 +138,17 @@ record CallGroup(
                             KeyValues.text(fields, TARGET),
                             SpanOutcome.valueOf(
                                     KeyValues.text(fields, OUTCOME).toUpperCase(Locale.ROOT)));
-            Count calls = Count.of(series.values()[0], true).marked();
+            EstimatedCount calls = EstimatedCount.of(series.values()[0], true).marked();
             groups.addAll(of(KeyValues.text(fields, SERVICE), call, calls, List.of()));
         }
         return groups;
     }
 
     private static List<CallGroup> of(
-            String service, SpanDimensions.Call call, Count calls, List<Weighted> durations) {
+            String service,
+            SpanDimensions.Call call,
+            EstimatedCount calls,
+            List<Weighted> durations) {
         String above = call.parentService();
         CallTarget target = CallTarget.parse(call.target());
         if (target.kind() == CallTarget.Kind.SERVICE) {
@@ -172,7 +177,7 @@ record CallGroup(
         for (Map.Entry<Integer, Double> bucket : buckets.entrySet()) {
             below -= bucket.getValue();
             if (below <= LEAST_CALLS) {
-                return Durations.nanosOf(bucket.getKey());
+                return DurationBuckets.nanosOf(bucket.getKey());
             }
         }
         return 0;
@@ -213,7 +218,7 @@ record CallGroup(
     /** Returns the TraceQL condition that selects these calls, whatever their outcome. */
     String condition() {
         if (isFolded()) {
-            return MapFields.equal(isAnswered() ? CALLER : SERVICE, caller)
+            return ServiceMapFields.equal(isAnswered() ? CALLER : SERVICE, caller)
                     + " && "
                     + TARGET
                     + " =~ \""
@@ -221,9 +226,11 @@ record CallGroup(
                     + ":.*\"";
         }
         return isAnswered()
-                ? MapFields.equal(CALLER, caller) + " && " + MapFields.equal(SERVICE, callee)
-                : MapFields.equal(SERVICE, caller)
+                ? ServiceMapFields.equal(CALLER, caller)
                         + " && "
-                        + MapFields.equal(TARGET, target.text());
+                        + ServiceMapFields.equal(SERVICE, callee)
+                : ServiceMapFields.equal(SERVICE, caller)
+                        + " && "
+                        + ServiceMapFields.equal(TARGET, target.text());
     }
 }

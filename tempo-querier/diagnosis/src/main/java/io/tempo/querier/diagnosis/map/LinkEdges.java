@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.map;
 
-import static io.tempo.querier.diagnosis.map.MapFields.SERVICE;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.SERVICE;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
@@ -39,14 +39,15 @@ final class LinkEdges {
         String condition() {
             return "(%s && %s)"
                     .formatted(
-                            MapFields.equal("trace:id", traceId),
-                            MapFields.equal("span:id", spanId));
+                            ServiceMapFields.equal("trace:id", traceId),
+                            ServiceMapFields.equal("span:id", spanId));
         }
     }
 
     private LinkEdges() {}
 
-    static List<Edge> find(MapSource source, DiagnosisFilter traces) throws InterruptedException {
+    static List<Edge> find(ServiceMapQueries source, DiagnosisFilter traces)
+            throws InterruptedException {
         long end = traces.endSeconds();
         DiagnosisFilter recent =
                 traces.during(Math.max(traces.startSeconds(), end - ReadBudget.LINK_SECONDS), end);
@@ -65,7 +66,7 @@ final class LinkEdges {
                 break;
             }
             String service = KeyValues.text(series.labels(), SERVICE);
-            String condition = MapFields.equal(SERVICE, service) + " && " + HAS_LINK;
+            String condition = ServiceMapFields.equal(SERVICE, service) + " && " + HAS_LINK;
             String to = Node.serviceId(service);
             for (String linked : linkedServices(source, recent, service, condition)) {
                 String from = Node.serviceId(linked);
@@ -80,7 +81,7 @@ final class LinkEdges {
     }
 
     private static Set<String> linkedServices(
-            MapSource source, DiagnosisFilter recent, String service, String condition)
+            ServiceMapQueries source, DiagnosisFilter recent, String service, String condition)
             throws InterruptedException {
         Set<String> services = new TreeSet<>();
         // Sort by hash, so that the limit does not drop all links of one sender.
@@ -113,7 +114,7 @@ final class LinkEdges {
      * newest traces are also read in full.
      */
     private static Set<Link> linksOf(
-            MapSource source, DiagnosisFilter recent, String service, String condition)
+            ServiceMapQueries source, DiagnosisFilter recent, String service, String condition)
             throws InterruptedException {
         List<TraceMatch> traces =
                 source.examples(

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.map;
 
-import static io.tempo.querier.diagnosis.map.MapFields.SERVICE;
-import static io.tempo.querier.diagnosis.map.MapFields.TARGET;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.SERVICE;
+import static io.tempo.querier.diagnosis.map.ServiceMapFields.TARGET;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
@@ -33,7 +33,7 @@ final class MergedDatabases {
      * Finds out when the databases with a UUID were called, since the counts of a map have no
      * times. This reads spans, so a map of very many traces merges nothing.
      */
-    void learn(List<CallGroup> groups, MapSource source, DiagnosisFilter traces)
+    void learn(List<CallGroup> groups, ServiceMapQueries source, DiagnosisFilter traces)
             throws InterruptedException {
         for (CallGroup group : groups) {
             String name = group.target().name();

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.map;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
@@ -47,7 +47,7 @@ record Outage(String service, long startSeconds, double failed, double growth) {
         for (var entry : filteredTraces.operations().of(CountKey.Kind.ENTRY).entrySet()) {
             double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) spec.steps()), steps);
             requests.merge(entry.getKey().service(), counts, Outage::sum);
-            if (entry.getKey().outcome() == Outcome.FAILED) {
+            if (entry.getKey().outcome() == TraceOutcome.FAILED) {
                 failures.merge(entry.getKey().service(), counts, Outage::sum);
             }
         }

@@ -5,7 +5,7 @@ import com.google.common.math.LongMath;
 
 import io.tempo.core.columns.HashIndex;
 import io.tempo.core.facts.PackedColumns;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
@@ -110,7 +110,9 @@ public final class SlowRequests {
      *     read
      */
     public static SlowRequests of(
-            FilteredTraces filteredTraces, Map<SeriesKey, Integer> slowBuckets, double expected)
+            FilteredTraces filteredTraces,
+            Map<RouteSeriesKey, Integer> slowBuckets,
+            double expected)
             throws InterruptedException {
         SlowRequests slow = new SlowRequests(filteredTraces.session());
         DiagnosisFilter time = filteredTraces.filter();

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.statistics;
 
-/** How the frequency of an error compares with its baseline; see {@link Occurrences#trend}. */
+/** How the frequency of an error compares with its baseline; see {@link ErrorFrequencies#trend}. */
 public enum Trend {
     /** The baseline lacks the error, and that is not chance. */
     NEW,

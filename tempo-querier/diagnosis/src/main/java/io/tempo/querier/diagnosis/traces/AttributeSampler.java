@@ -43,8 +43,8 @@ import java.util.stream.LongStream;
  * Draws a sample of some {@link FilteredTraces}, so that their attributes can be read. Reading
  * attributes costs at least one Parquet page of every column in each row group that is touched. So
  * the sampler starts with a few row groups, which are spread over the time range and belong to one
- * Kafka partition ({@link HashPrefix}). It adds more only if these have too few matching traces.
- * Not thread-safe.
+ * Kafka partition ({@link HashPrefixSample}). It adds more only if these have too few matching
+ * traces. Not thread-safe.
  */
 public final class AttributeSampler {
 
@@ -289,14 +289,15 @@ public final class AttributeSampler {
                 query.test() == ListMatchingTraces.Test.ERROR
                         || plan.samplesBlocks()
                         || !isLarge(filteredTraces);
-        HashPrefix prefix = needsAll ? HashPrefix.ALL : HashPrefix.atLeast(0, plan.sources());
+        HashPrefixSample prefix =
+                needsAll ? HashPrefixSample.ALL : HashPrefixSample.atLeast(0, plan.sources());
         while (true) {
             Drawn drawn = draw(query, prefix);
-            if (drawn.filled >= 1 || prefix.equals(HashPrefix.ALL)) {
+            if (drawn.filled >= 1 || prefix.equals(HashPrefixSample.ALL)) {
                 return drawn.sample;
             }
             // A tenth more than seems needed, which mostly saves a further round.
-            prefix = HashPrefix.atLeast(1.1 * prefix.share() / drawn.filled, plan.sources());
+            prefix = HashPrefixSample.atLeast(1.1 * prefix.share() / drawn.filled, plan.sources());
         }
     }
 
@@ -309,7 +310,8 @@ public final class AttributeSampler {
                 && (plan.hasLargeSources() || plan.traces() > (double) session.maxTraces());
     }
 
-    private Drawn draw(ListMatchingTraces query, HashPrefix prefix) throws InterruptedException {
+    private Drawn draw(ListMatchingTraces query, HashPrefixSample prefix)
+            throws InterruptedException {
         int limit = query.limit();
         boolean isBounded = isBounded();
         int enough = isBounded ? Math.min(limit, ReadBudget.MIN_ATTRIBUTE_TRACES) : limit;

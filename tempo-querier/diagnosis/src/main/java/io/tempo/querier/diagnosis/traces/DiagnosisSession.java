@@ -5,7 +5,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.SummedFacts;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.model.TraceId;
@@ -15,16 +15,16 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.frontend.FactJobs;
-import io.tempo.querier.facts.frontend.Planning;
+import io.tempo.querier.facts.frontend.FactPlanning;
 import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.plan.FactPlanner;
-import io.tempo.querier.facts.plan.MissingStatistics;
+import io.tempo.querier.facts.plan.MissingStatisticsException;
 import io.tempo.querier.facts.plan.ReadBudget;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.Subqueries;
 import io.tempo.querier.frontend.Subqueries.Located;
-import io.tempo.querier.frontend.TraceQuery;
-import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.frontend.TraceByIdQuery;
+import io.tempo.querier.frontend.split.SharedJoinCache;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -63,7 +63,7 @@ public final class DiagnosisSession {
     private final ReadBudget budget;
     private final boolean sharesJoins;
     private final Map<FactReader.Key, FactReader> readers = new HashMap<>();
-    private final Map<TraceQuery, TracesData> examples = new HashMap<>();
+    private final Map<TraceByIdQuery, TracesData> examples = new HashMap<>();
     private long heldBytes;
     private long joinBytes;
     private long maxTraces = Long.MAX_VALUE;
@@ -129,8 +129,8 @@ public final class DiagnosisSession {
         return new FactJobs(queries.session());
     }
 
-    Planning planning() {
-        return Planning.of(queries.session());
+    FactPlanning planning() {
+        return FactPlanning.of(queries.session());
     }
 
     /** Makes a plan, and returns its reader. An earlier reader of the same traces is reused. */
@@ -149,7 +149,7 @@ public final class DiagnosisSession {
     /** A call of the planner, with all sources of the tenants. It must have no side effects. */
     @FunctionalInterface
     public interface Decision<T> {
-        T of(FactPlanner planner, List<SourceSlice> all) throws MissingStatistics;
+        T of(FactPlanner planner, List<SourceSlice> all) throws MissingStatisticsException;
     }
 
     /** Returns a decision of the planner, which {@code explain} does not show. */
@@ -193,7 +193,7 @@ public final class DiagnosisSession {
 
     /** Makes an immutable value, or takes that of another request if this one {@link #shares}. */
     <T extends Cacheable> T shared(
-            Record key, List<SourceSlice> sources, Class<T> type, SharedJoins.Joining<T> making)
+            Record key, List<SourceSlice> sources, Class<T> type, SharedJoinCache.Joining<T> making)
             throws InterruptedException {
         return shares(sources)
                 ? queries.joins().get(key, sources, type, making, () -> unreadable().isEmpty())
@@ -212,7 +212,7 @@ public final class DiagnosisSession {
             DiagnosisFilter time,
             long replacedBytes,
             Class<T> type,
-            SharedJoins.Joining<T> making)
+            SharedJoinCache.Joining<T> making)
             throws InterruptedException {
         long before = joinBytes;
         FactPlan plan = decide((planner, all) -> planner.sums(all, time.window()));
@@ -248,7 +248,7 @@ public final class DiagnosisSession {
         long held = heldBytes;
         long joined = joinBytes;
         Set<FactReader.Key> known = Set.copyOf(readers.keySet());
-        Set<TraceQuery> kept = Set.copyOf(examples.keySet());
+        Set<TraceByIdQuery> kept = Set.copyOf(examples.keySet());
         T result = part.run();
         heldBytes = held;
         examples.keySet().retainAll(kept);
@@ -348,8 +348,9 @@ public final class DiagnosisSession {
         long most =
                 Math.min(MAX_EXAMPLE_BYTES, queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST);
         Bounds nanos = range.nanos();
-        TraceQuery query =
-                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most);
+        TraceByIdQuery query =
+                new TraceByIdQuery(
+                        id, TraceByIdQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most);
         TracesData trace = examples.get(query);
         if (trace == null) {
             trace = queries.trace(query);
@@ -369,7 +370,8 @@ public final class DiagnosisSession {
      * a search may look back for a day. It reads least if the step is a multiple of one of the
      * longer {@link SummedFacts#ROUTE_STEPS}.
      */
-    public SeriesList routes(DiagnosisFilter time, int stepSeconds) throws InterruptedException {
+    public RouteSeriesAccumulator routes(DiagnosisFilter time, int stepSeconds)
+            throws InterruptedException {
         return storedSums().routes(time.window(), stepSeconds);
     }
 
@@ -387,9 +389,9 @@ public final class DiagnosisSession {
      * limited, because it shares its memory with the traces that are put together from several
      * blocks.
      */
-    SeriesList newSeriesList(int stepSeconds) {
+    RouteSeriesAccumulator newSeriesList(int stepSeconds) {
         long cells = queries.maxJoinBytes() / ReadBudget.SERIES_BYTES_PER_CELL;
-        return new SeriesList(
+        return new RouteSeriesAccumulator(
                 stepSeconds,
                 Math.clamp(cells, RouteSeries.MAX_CELLS / 10, 10 * RouteSeries.MAX_CELLS));
     }

@@ -16,7 +16,7 @@ import io.tempo.querier.facts.plan.FactPlan;
 import io.tempo.querier.facts.plan.JoinGroups;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.frontend.split.SharedJoinCache;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.JoinStrategy;
 
@@ -87,10 +87,10 @@ public final class FactReader {
         List<SourceSlice> again = new ArrayList<>();
         session.facts()
                 .ask(
-                        source -> InnerBlocks.queryFor(source, exact.apply(source), plan),
+                        source -> FullyCoveredBlocks.queryFor(source, exact.apply(source), plan),
                         rowGroups,
                         (source, result) -> {
-                            if (InnerBlocks.serves(result, query)) {
+                            if (FullyCoveredBlocks.serves(result, query)) {
                                 results.accept(source, result);
                             } else {
                                 again.add(source);
@@ -197,7 +197,8 @@ public final class FactReader {
         return joined;
     }
 
-    private <T extends Cacheable> T shared(Record key, Class<T> type, SharedJoins.Joining<T> making)
+    private <T extends Cacheable> T shared(
+            Record key, Class<T> type, SharedJoinCache.Joining<T> making)
             throws InterruptedException {
         return plan.join() != JoinStrategy.Simple.NONE
                 ? session.shared(key, plan.sources(), type, making)

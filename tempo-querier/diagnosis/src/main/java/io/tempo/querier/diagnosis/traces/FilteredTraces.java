@@ -5,7 +5,7 @@ import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
@@ -34,13 +34,14 @@ import java.util.stream.LongStream;
 /**
  * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
  * samples from them. The traces are counted from the facts in the blocks' indexes, without reading
- * spans, by {@link TraceCountMerger} and {@link SpanCounts}. The {@link FactPlan} says by which
- * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
+ * spans, by {@link TraceCountMerger} and {@link SpanAndCallCounts}. The {@link FactPlan} says by
+ * which factor each block's counts are scaled up, and {@link #marked} says which counts are
+ * estimates.
  *
  * <p>This class reads every block of the range. Its subclasses sample, and combine their counts so
  * that a report need not know how: {@link SampledBlockTraces} in a long range, and {@link
- * LimitedTraces} in a range with many traces. If even the traces with errors cannot be joined or
- * tested, this class reads the same share of all traces.
+ * PartlySampledTraces} in a range with many traces. If even the traces with errors cannot be joined
+ * or tested, this class reads the same share of all traces.
  *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
@@ -48,7 +49,7 @@ import java.util.stream.LongStream;
  * memory budget. If it runs short, later counts merge more of their rare errors or calls into one
  * entry, and the affected figures are marked as estimates. Not thread-safe.
  */
-public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
+public sealed class FilteredTraces permits PartlySampledTraces, SampledBlockTraces {
     private final DiagnosisSession session;
     private final DiagnosisFilter filter;
     private final FactReader reader;
@@ -136,12 +137,13 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
             throws InterruptedException {
         FactRequest request = filter.request(limit);
         FactPlan complete = session.decide((planner, all) -> planner.facts(all, request));
-        Optional<FactPlan> limited = LimitedTraces.plan(session, filter, complete, needsSuccesses);
+        Optional<FactPlan> limited =
+                PartlySampledTraces.plan(session, filter, complete, needsSuccesses);
         FactReader reader = session.read((_, _) -> limited.orElse(complete));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         return limited.isEmpty()
                 ? of(session, filter, reader, spec)
-                : new LimitedTraces(session, filter, reader, spec, complete);
+                : new PartlySampledTraces(session, filter, reader, spec, complete);
     }
 
     /** Returns traces that are read as these are, for another filter of the same time range. */
@@ -347,8 +349,8 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
-    public MarkedCounts marked() {
-        return new MarkedCounts(this);
+    public EstimateMarkedCounts marked() {
+        return new EstimateMarkedCounts(this);
     }
 
     int repeats() throws InterruptedException {
@@ -451,7 +453,7 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
      * Returns the time series of the routes in these traces, in steps of {@code stepSeconds}. If
      * blocks are sampled, they have only the requests in these blocks.
      */
-    public SeriesList routes(int stepSeconds) throws InterruptedException {
+    public RouteSeriesAccumulator routes(int stepSeconds) throws InterruptedException {
         return routes(stepSeconds, selectedTraces().window());
     }
 
@@ -459,8 +461,9 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
      * Estimates the time series of the routes from the traces of {@code sample}, which is the
      * window of {@link #selectedTraces} with a smaller share.
      */
-    public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {
-        SeriesList routes = session.newSeriesList(stepSeconds);
+    public RouteSeriesAccumulator routes(int stepSeconds, ReadWindow sample)
+            throws InterruptedException {
+        RouteSeriesAccumulator routes = session.newSeriesList(stepSeconds);
         reader.ask(
                 new CountRoutes(selectedTraces().in(sample).undivided(), stepSeconds),
                 false,
@@ -488,8 +491,8 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
         SelectedTraces selected = selectedTraces();
         KeyBloomFilter parents =
                 withCalls ? reader.listing().orphans().parents() : KeyBloomFilter.NONE;
-        SpanCounts spans =
-                SpanCounts.count(
+        SpanAndCallCounts spans =
+                SpanAndCallCounts.count(
                         session,
                         reader,
                         new CountSpans(

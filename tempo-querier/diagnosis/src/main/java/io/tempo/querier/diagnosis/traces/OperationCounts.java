@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.traces;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.tempopb.TraceCause;
@@ -51,7 +51,7 @@ public final class OperationCounts {
                 new Spans(
                         stratum.service(),
                         stratum.operation(),
-                        stratum.outcome() != Outcome.NO_ERRORS);
+                        stratum.outcome() != TraceOutcome.NO_ERRORS);
         double count = (double) histogram.count() * stratum.adjustedCount();
         counts.merge(spans, count, Double::sum);
         if (stratum.operation().equals(CountKey.OTHER_OPERATIONS)) {

@@ -6,7 +6,7 @@ import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.SampleExtrapolation;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.SumStoredCounts;
@@ -88,7 +88,8 @@ final class SampledBlockTraces extends FilteredTraces {
                         (source, result) ->
                                 inSample.add(
                                         result.countTable(),
-                                        new Expansion(readPlan().weightOf(source.id()), Map.of())));
+                                        new SampleExtrapolation(
+                                                readPlan().weightOf(source.id()), Map.of())));
         CountTable inAll = sums(ofErrors);
         counts().errors().calibrate(inSample, inAll);
         return Set.copyOf(Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()));

@@ -6,7 +6,7 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.SummedFacts;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.facts.CountRoutes;
@@ -113,8 +113,8 @@ final class StoredSums {
     }
 
     /** Returns the series of all routes in the steps that overlap a time range. */
-    SeriesList routes(ReadWindow time, int stepSeconds) throws InterruptedException {
-        SeriesList routes = session.newSeriesList(stepSeconds);
+    RouteSeriesAccumulator routes(ReadWindow time, int stepSeconds) throws InterruptedException {
+        RouteSeriesAccumulator routes = session.newSeriesList(stepSeconds);
         long from = time.startSecond() / stepSeconds * stepSeconds;
         long to = (time.endSecond() / stepSeconds + 1) * stepSeconds;
         SumsQuery.Routes query = new SumsQuery.Routes(stepSeconds, from, to, routes.maxCells());

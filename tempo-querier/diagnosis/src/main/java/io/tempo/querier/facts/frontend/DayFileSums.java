@@ -10,11 +10,11 @@ import io.tempo.core.model.TenantId;
 import io.tempo.querier.facts.job.SumTask;
 import io.tempo.querier.facts.job.SumsQuery;
 import io.tempo.querier.frontend.index.BlockSelector;
-import io.tempo.querier.frontend.index.FileBatches;
+import io.tempo.querier.frontend.index.IndexFileBatches;
 import io.tempo.querier.frontend.index.IndexJobs;
-import io.tempo.querier.job.Affinity;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.QuerierAffinity;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,7 +66,7 @@ final class DayFileSums {
         jobs.run(
                 plan(query, wanted.stream().map(BlockMeta::blockId).collect(Collectors.toSet())),
                 (job, result) -> {
-                    List<BlockMeta> blocks = ((Scope.Places) job.job().scope()).blocks();
+                    List<BlockMeta> blocks = ((JobScope.Places) job.job().scope()).blocks();
                     SumTask.Result answer = (SumTask.Result) result.answer();
                     answer.terms()
                             .forEach(term -> terms.accept(query.section().cast(term), blocks));
@@ -76,14 +76,14 @@ final class DayFileSums {
     }
 
     private List<PlannedJob> plan(SumsQuery<?> query, Set<UUID> wanted) {
-        FileBatches batches = new FileBatches(jobs.preferredQueriers());
+        IndexFileBatches batches = new IndexFileBatches(jobs.preferredQueriers());
         for (Overlapping some : dayFilesOf(wanted)) {
             List<BlockMeta> blocks =
                     some.blocks.stream().map(live::get).filter(Objects::nonNull).toList();
-            batches.add(Affinity.of(some.files.getFirst()), some.files, blocks);
+            batches.add(QuerierAffinity.of(some.files.getFirst()), some.files, blocks);
         }
         List<PlannedJob> planned = new ArrayList<>();
-        for (FileBatches.Batch batch : batches.all()) {
+        for (IndexFileBatches.Batch batch : batches.all()) {
             List<BlockMeta> blocks = batch.blocks;
             blocks.sort(Comparator.comparing(block -> !wanted.contains(block.blockId())));
             int count = (int) blocks.stream().filter(b -> wanted.contains(b.blockId())).count();
@@ -91,7 +91,7 @@ final class DayFileSums {
                     BlockSelector.job(
                             tenant,
                             new SumTask(query, batch.files, count),
-                            new Scope.Places(List.of(), blocks)));
+                            new JobScope.Places(List.of(), blocks)));
         }
         return planned;
     }

@@ -13,16 +13,16 @@ import io.tempo.querier.facts.JoinResult;
 import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.job.JoinTask;
 import io.tempo.querier.facts.job.SumsQuery;
-import io.tempo.querier.frontend.Merger;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.QuerySession;
+import io.tempo.querier.frontend.ResultMerger;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.sources.Sources;
+import io.tempo.querier.sources.TenantSources;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,7 +83,7 @@ public final class FactJobs {
                             query -> new FactTask(query, session.openedNanos()));
             jobs.add(jobOn(one, task));
         }
-        Merger merger =
+        ResultMerger merger =
                 (done, result) -> {
                     // A job on several partitions may have been split.
                     answers.accept(done.slice(), ((FactTask.Result) result.answer()).rows());
@@ -94,10 +94,10 @@ public final class FactJobs {
     static PlannedJob jobOn(SourceSlice one, FactTask task) {
         String name =
                 switch (one.source()) {
-                    case Scope.Partitions some -> some.name();
-                    case Scope.Live live -> live.part().blockId().toString();
-                    case Scope.LocalBlock local -> local.part().blockId().toString();
-                    case Scope.StoredBlock stored -> stored.meta().blockId().toString();
+                    case JobScope.Partitions some -> some.name();
+                    case JobScope.Live live -> live.part().blockId().toString();
+                    case JobScope.LocalBlock local -> local.part().blockId().toString();
+                    case JobScope.StoredBlock stored -> stored.meta().blockId().toString();
                 };
         Job job = new Job.PluginScan(one.tenant(), task, one.source());
         return new PlannedJob(job, name, one.times().min(), one.times().max());
@@ -144,7 +144,7 @@ public final class FactJobs {
                             SourceSlice.timesOf(join.scopes)));
         }
         if (!jobs.isEmpty()) {
-            Merger merger =
+            ResultMerger merger =
                     (done, result) ->
                             byTask.get(done.job().task())
                                     .result
@@ -163,7 +163,7 @@ public final class FactJobs {
             SumsQuery<T> query, List<SourceSlice> wanted, BiConsumer<T, List<BlockMeta>> sums)
             throws InterruptedException {
         Set<BlockMeta> summed = Sets.newIdentityHashSet();
-        for (Sources ofTenant : session.sources()) {
+        for (TenantSources ofTenant : session.sources()) {
             List<BlockMeta> blocks =
                     wanted.stream()
                             .filter(source -> source.tenant().equals(ofTenant.tenant()))

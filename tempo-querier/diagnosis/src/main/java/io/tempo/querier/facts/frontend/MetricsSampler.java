@@ -18,7 +18,7 @@ public final class MetricsSampler implements SamplerPlugin {
     public Optional<WeightedScans> sample(
             QuerySession session, List<PlannedJob> scans, MetricsPlan plan, long maxTraces)
             throws InterruptedException {
-        return Planning.of(session)
+        return FactPlanning.of(session)
                 .decide(ReadBudget.DEFAULT, planner -> planner.sample(scans, plan, maxTraces));
     }
 }

@@ -3,17 +3,17 @@ package io.tempo.querier.facts.frontend;
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.job.FactTask;
 import io.tempo.querier.facts.plan.ReadBudget;
-import io.tempo.querier.frontend.Merger;
 import io.tempo.querier.frontend.QuerySession;
 import io.tempo.querier.frontend.ResultCache;
+import io.tempo.querier.frontend.ResultMerger;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.TaskKey;
@@ -36,7 +36,7 @@ import java.util.function.Consumer;
  * New blocks are added to their batch's sum, and compacting small blocks does not invalidate the
  * sums of large ones. An instance is used once, by the thread that runs the query.
  */
-final class RouteSums implements Merger {
+final class RouteSums implements ResultMerger {
     private final QuerySession session;
     private final FactTask task;
     private final TaskKey key;
@@ -54,11 +54,11 @@ final class RouteSums implements Merger {
         final List<BlockMeta> blocks = new ArrayList<>();
 
         final TenantId tenant;
-        final SeriesList series;
+        final RouteSeriesAccumulator series;
         int missing;
         boolean isWhole = true;
 
-        Batch(TenantId tenant, SeriesList series) {
+        Batch(TenantId tenant, RouteSeriesAccumulator series) {
             this.tenant = tenant;
             this.series = series;
         }
@@ -105,7 +105,7 @@ final class RouteSums implements Merger {
     /** Passes on the cached sum of a batch, or adds the jobs for the members that it lacks. */
     private void plan(
             TenantId tenant, Map<BlockIdentity, SourceSlice> members, List<PlannedJob> jobs) {
-        Batch batch = new Batch(tenant, new SeriesList(stepSeconds, maxCells));
+        Batch batch = new Batch(tenant, new RouteSeriesAccumulator(stepSeconds, maxCells));
         Optional<ResultCache.Sum> cached = session.cache().sumAmong(tenant, key, members.keySet());
         if (cached.isPresent()) {
             cached.get()
@@ -135,7 +135,7 @@ final class RouteSums implements Merger {
             RouteSeries sum = open.removeFirst().series.sum();
             if (batch.isWhole) {
                 JobResult all =
-                        new JobResult(new FactTask.Result(FactResult.of(sum)), JobWork.NONE);
+                        new JobResult(new FactTask.Result(FactResult.of(sum)), JobWorkStats.NONE);
                 session.cache()
                         .putSum(batch.tenant, key, batch.blocks, new CachedResult(task, all, 0));
             }

@@ -19,8 +19,8 @@ import io.tempo.querier.facts.JoinResult;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PluginTask;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.remote.CodecPlugin;
 
 import java.io.IOException;
@@ -192,7 +192,7 @@ public final class FactJobCodec implements CodecPlugin {
     private static SumTask.Result decode(SumsAnswer message, Job job) {
         BitSet blocks = BitSet.valueOf(message.getBlocks().asReadOnlyByteBuffer());
         if (!(job.task() instanceof SumTask task)
-                || blocks.length() > ((Scope.Places) job.scope()).blocks().size()) {
+                || blocks.length() > ((JobScope.Places) job.scope()).blocks().size()) {
             throw new IllegalArgumentException(
                     "the summed counts of an index job do not match the job's blocks");
         }

@@ -8,15 +8,15 @@ import io.tempo.querier.facts.JoinCodec;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.JoinResult;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PluginTask;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.TaskKey;
 
 import java.util.function.Supplier;
 
 /**
  * A task that joins split traces for the diagnosis. It reads their fragments from the sources that
- * the job's {@link Scope.Shares} lists. Immutable.
+ * the job's {@link JobScope.Shares} lists. Immutable.
  */
 public final class JoinTask implements PluginTask.Join<JoinTask.Result> {
 

@@ -4,9 +4,9 @@ import com.google.common.collect.Iterables;
 
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.facts.BoundarySpan;
-import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.DurationBuckets;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.ErrorType;
 import io.tempo.core.facts.SpanDimensions;
@@ -67,7 +67,7 @@ final class ErrorJoin {
      */
     private final Map<Integer, Integer> passedOn = new HashMap<>();
 
-    private Outcome outcome = Outcome.HANDLED;
+    private TraceOutcome outcome = TraceOutcome.HANDLED;
     private int cause = -1;
     private boolean isSure = true;
     private boolean isComplete = true;
@@ -95,8 +95,8 @@ final class ErrorJoin {
     JoinedTrace.Judgement judge() {
         FragmentJoin.Fragment head = fragments.getFirst();
         if (head.top().isRoot()) {
-            Outcome own = head.facts().outcome(head.row());
-            outcome = own == Outcome.NO_ERRORS ? Outcome.HANDLED : own;
+            TraceOutcome own = head.facts().outcome(head.row());
+            outcome = own == TraceOutcome.NO_ERRORS ? TraceOutcome.HANDLED : own;
             cause =
                     IntStream.range(0, firstError[1])
                             .filter(error -> errors.get(error).has(ErrorAnalysis.Trait.CAUSE))
@@ -138,17 +138,19 @@ final class ErrorJoin {
         FragmentJoin.Fragment head = fragments.getFirst();
         boolean isUndecided =
                 head.top().isRoot()
-                        && head.facts().outcome(head.row()) == Outcome.UNDECIDED
+                        && head.facts().outcome(head.row()) == TraceOutcome.UNDECIDED
                         && !boundarySpans.orphans().isEmpty();
         // The root does not decide, so the outcome depends on what the other spans did later.
         boolean dependsOnLaterWork =
                 !isByRoot
                         && (hasUndecidedCallee
                                 || hidesAConsumer()
-                                || (outcome != Outcome.HANDLED && repeatsAMessage()));
+                                || (outcome != TraceOutcome.HANDLED && repeatsAMessage()));
         // Only all spans of an operation together show whether it has recovered from an error.
         boolean isRecoveryOpen =
-                outcome == Outcome.HANDLED ? hasInnerLink && hasAConsumer() : isCutWithinAService;
+                outcome == TraceOutcome.HANDLED
+                        ? hasInnerLink && hasAConsumer()
+                        : isCutWithinAService;
         // The text of a callee's error may explain the failure better than the error that is
         // blamed.
         boolean hasRival =
@@ -238,9 +240,9 @@ final class ErrorJoin {
         }
         if (below >= 0 && !handsUp) {
             addLaterCause(orphan, below);
-        } else if (span.outcome() == Outcome.UNDECIDED) {
+        } else if (span.outcome() == TraceOutcome.UNDECIDED) {
             boolean isConsumer = isMessage || span.type().kind() == SpanKind.CONSUMER;
-            outcome = isConsumer && cause < 0 ? Outcome.UNDECIDED : outcome;
+            outcome = isConsumer && cause < 0 ? TraceOutcome.UNDECIDED : outcome;
             hasUndecidedCallee |= !isConsumer;
             isSure &= isConsumer || (type.kind() == SpanKind.CLIENT && !type.hasError());
         }
@@ -273,7 +275,7 @@ final class ErrorJoin {
         isComplete = false;
         BoundarySpan span = orphan.span();
         SpanDimensions top = fragments.getFirst().top();
-        if (span.outcome() == Outcome.NO_ERRORS || span.outcome() == Outcome.HANDLED) {
+        if (span.outcome() == TraceOutcome.NO_ERRORS || span.outcome() == TraceOutcome.HANDLED) {
             return;
         }
         isSure &= !onlyErrors;
@@ -303,7 +305,7 @@ final class ErrorJoin {
         ErrorFact own = errors.get(above).with(ErrorAnalysis.Trait.LACKS_CALLEE, false);
         errors.set(above, own);
         double share =
-                (double) Durations.nanosOf(span.duration())
+                (double) DurationBuckets.nanosOf(span.duration())
                         / Math.max(1, 1e6 * (double) (own.endMillis() - own.startMillis()));
         boolean timedOut = own.has(ErrorAnalysis.Trait.TIMEOUT);
         if (below < 0) {

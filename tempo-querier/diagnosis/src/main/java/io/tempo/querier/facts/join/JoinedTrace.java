@@ -3,8 +3,8 @@ package io.tempo.querier.facts.join;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.facts.BoundarySpan;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.ErrorType;
@@ -12,7 +12,7 @@ import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.HttpPaths;
-import io.tempo.core.names.Infrastructure;
+import io.tempo.core.names.InfrastructureSignatures;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCause;
@@ -45,10 +45,10 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      *     work
      */
     public record Judgement(
-            Outcome outcome, List<ErrorFact> errors, boolean isComplete, boolean isSure) {
+            TraceOutcome outcome, List<ErrorFact> errors, boolean isComplete, boolean isSure) {
         /** The result for a trace without errors. */
         public static final Judgement NO_ERRORS =
-                new Judgement(Outcome.NO_ERRORS, List.of(), true, true);
+                new Judgement(TraceOutcome.NO_ERRORS, List.of(), true, true);
 
         /**
          * Finds the outcome of a trace with errors by combining the facts that {@link
@@ -125,8 +125,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     @Override
-    public Outcome outcome() {
-        return !errors().isEmpty() && isBackground() ? Outcome.BACKGROUND : judgement.outcome;
+    public TraceOutcome outcome() {
+        return !errors().isEmpty() && isBackground() ? TraceOutcome.BACKGROUND : judgement.outcome;
     }
 
     @Override
@@ -205,8 +205,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     private boolean mayBePassedOnTo(SpanDimensions route) {
         SpanDimensions root = top();
         return root.proxy().isSidecar()
-                || (Infrastructure.isProxyService(root.service())
-                        && Infrastructure.isProxySpan(root.operation()))
+                || (InfrastructureSignatures.isProxyService(root.service())
+                        && InfrastructureSignatures.isProxySpan(root.operation()))
                 || HttpPaths.mayCover(root.operation(), route.operation());
     }
 

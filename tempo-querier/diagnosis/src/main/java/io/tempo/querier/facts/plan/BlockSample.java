@@ -1,8 +1,8 @@
 package io.tempo.querier.facts.plan;
 
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.counts.Expansion;
-import io.tempo.core.facts.TraceTimes;
+import io.tempo.core.counts.SampleExtrapolation;
+import io.tempo.core.facts.TraceTimeHistogram;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.Coverage;
@@ -88,15 +88,15 @@ public final class BlockSample implements Coverage {
     }
 
     /** Returns how the counts of a counted source are scaled up, in the steps of a plan. */
-    Expansion expansionOf(SourceId source, CountSpec spec) {
+    SampleExtrapolation expansionOf(SourceId source, CountSpec spec) {
         List<SourceSlice> blocks = represented.getOrDefault(source, List.of());
         if (blocks.size() <= 1) {
-            return Expansion.NONE;
+            return SampleExtrapolation.NONE;
         }
         double own = tracesOf(blocks.getFirst());
         Map<Integer, Double> byStep = new TreeMap<>();
         for (SourceSlice block : blocks) {
-            TraceTimes seconds = sampler.times().of(block);
+            TraceTimeHistogram seconds = sampler.times().of(block);
             long last = spec.stepOf(seconds.quantile(1));
             for (long step = spec.stepOf(seconds.quantile(0)); step <= last; step++) {
                 long from = spec.startSecond() + step * spec.stepSeconds();
@@ -107,7 +107,7 @@ public final class BlockSample implements Coverage {
             }
         }
         byStep.values().removeIf(weight -> weight == 0);
-        return new Expansion(weightOf(source), byStep);
+        return new SampleExtrapolation(weightOf(source), byStep);
     }
 
     /** Returns whether it leaves out any block. */

@@ -78,7 +78,7 @@ final class BlockSampler {
             List<SourceSlice> sources,
             List<SourceSlice> all,
             SourceStatistics statistics)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         this.window = window;
         ErrorsByBlock errorsOfAll = statistics.errorsOf(all);
         times = statistics.timesOf(all);

@@ -1,12 +1,12 @@
 package io.tempo.querier.facts.plan;
 
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.SampleExtrapolation;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.JoinStrategy;
@@ -89,8 +89,9 @@ public record FactPlan(
     }
 
     /** Returns how the counts of a source whose weight is not 0 are scaled up, step by step. */
-    public Expansion expansionOf(SourceId source, CountSpec spec) {
-        return sample().map(sample -> sample.expansionOf(source, spec)).orElse(Expansion.NONE);
+    public SampleExtrapolation expansionOf(SourceId source, CountSpec spec) {
+        return sample().map(sample -> sample.expansionOf(source, spec))
+                .orElse(SampleExtrapolation.NONE);
     }
 
     /** Guesses from their metas how many traces the sources have in the time range. */
@@ -168,19 +169,20 @@ public record FactPlan(
         return source.on(rowGroups(source.source(), group, end));
     }
 
-    private static Scope.Source rowGroups(Scope.Source source, int from, int to) {
+    private static JobScope.Source rowGroups(JobScope.Source source, int from, int to) {
         return switch (source) {
-            case Scope.LocalBlock local -> new Scope.LocalBlock(local.part(), from, to);
-            case Scope.StoredBlock stored -> new Scope.StoredBlock(stored.meta(), from, to);
-            case Scope.Live _, Scope.Partitions _ -> source;
+            case JobScope.LocalBlock local -> new JobScope.LocalBlock(local.part(), from, to);
+            case JobScope.StoredBlock stored -> new JobScope.StoredBlock(stored.meta(), from, to);
+            case JobScope.Live _, JobScope.Partitions _ -> source;
         };
     }
 
-    private static boolean isRowGroup(Scope.Source source) {
+    private static boolean isRowGroup(JobScope.Source source) {
         return switch (source) {
-            case Scope.LocalBlock local -> local.fromRowGroup() > 0 || local.toRowGroup() == 1;
-            case Scope.StoredBlock stored -> stored.fromRowGroup() > 0 || stored.toRowGroup() == 1;
-            case Scope.Live _, Scope.Partitions _ -> false;
+            case JobScope.LocalBlock local -> local.fromRowGroup() > 0 || local.toRowGroup() == 1;
+            case JobScope.StoredBlock stored ->
+                    stored.fromRowGroup() > 0 || stored.toRowGroup() == 1;
+            case JobScope.Live _, JobScope.Partitions _ -> false;
         };
     }
 

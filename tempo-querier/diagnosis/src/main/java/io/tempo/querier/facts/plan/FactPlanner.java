@@ -30,13 +30,13 @@ import java.util.function.Predicate;
 
 /**
  * Turns a request of the diagnosis into a {@link FactPlan}. It runs no job: if a decision needs
- * statistics that it lacks, it throws {@link MissingStatistics}. Immutable.
+ * statistics that it lacks, it throws {@link MissingStatisticsException}. Immutable.
  */
 public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
 
     /** Returns a sample of a metrics query's scans; empty if they have at most so many traces. */
     public Optional<WeightedScans> sample(List<PlannedJob> scans, MetricsPlan plan, long maxTraces)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         return ScanSample.of(scans, plan, maxTraces, statistics);
     }
 
@@ -46,7 +46,8 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
      *
      * @param all the sources of the tenants
      */
-    public FactPlan facts(List<SourceSlice> all, FactRequest request) throws MissingStatistics {
+    public FactPlan facts(List<SourceSlice> all, FactRequest request)
+            throws MissingStatisticsException {
         ReadWindow time = request.time();
         long margin = marginOf(all, time);
         ReadWindow window =
@@ -94,7 +95,7 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
      * @param selected the fraction of the range's traces that pass the filter
      */
     public FactPlan within(long maxTraces, FactPlan plan, double selected)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         if (plan.samplesBlocks() || maxTraces >= budget.maxTraces()) {
             return plan;
         }
@@ -128,7 +129,7 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
     }
 
     private JoinStrategy joinOf(List<SourceSlice> sources, ReadWindow window)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         double traces = window.share() * traces(sources, window, window.marginSeconds());
         int wanted = (int) Math.min(sources.size(), traces / (double) budget.tracesPerJoin());
         List<SourceSlice> blocks =
@@ -184,7 +185,7 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
      * @param hasLongSteps whether the range is too long for the steps of stored route series
      */
     public IncidentLimits incidents(List<SourceSlice> all, ReadWindow time, boolean hasLongSteps)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         long dayBefore = Math.max(0, time.startSecond() - Duration.ofDays(1).toSeconds());
         return new IncidentLimits(
                 hasLongSteps && isLong(all, time),
@@ -196,7 +197,7 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
      * incidents. That is halved from {@code most} until it fits, or is at most {@code enough}.
      */
     public long lookBack(List<SourceSlice> all, long second, long most, long enough)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         long back = most;
         while (back > enough
                 && tracesIn(all, ReadWindow.of(second - back, second))
@@ -208,12 +209,13 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
 
     /** Returns whether a time has more traces than the baseline of an incident needs. */
     public boolean exceedsBaseline(List<SourceSlice> all, ReadWindow time)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         return tracesIn(all, time) > budget.baselineTraces();
     }
 
     /** Returns whether one join of a UI page's time is cheaper than a join for each part of it. */
-    public boolean joinsPageOnce(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+    public boolean joinsPageOnce(List<SourceSlice> all, ReadWindow time)
+            throws MissingStatisticsException {
         return tracesIn(all, time) <= budget.pageTraces();
     }
 
@@ -237,7 +239,7 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
             ReadWindow window,
             boolean isFiltered,
             double expected)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         double stored = tracesIn(all, window);
         double read =
                 !isFiltered && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
@@ -264,29 +266,31 @@ public record FactPlanner(SourceStatistics statistics, ReadBudget budget) {
     /**
      * Returns whether a time has too many traces, in so many blocks that not each can get a job.
      */
-    public boolean isLong(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+    public boolean isLong(List<SourceSlice> all, ReadWindow time)
+            throws MissingStatisticsException {
         return isLong(all, time, budget.maxTraces());
     }
 
     private boolean isLong(List<SourceSlice> sources, ReadWindow time, long limit)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         return near(sources, time, 0).stream().filter(SourceSlice::isBlock).count()
                         > ReadBudget.MAX_BLOCKS
                 && sizeIn(sources, time, limit) > limit;
     }
 
     /** Estimates the traces of a time, well enough to compare them with the budget. */
-    public double tracesIn(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+    public double tracesIn(List<SourceSlice> all, ReadWindow time)
+            throws MissingStatisticsException {
         return tracesIn(all, time, budget.maxTraces());
     }
 
     private double tracesIn(List<SourceSlice> sources, ReadWindow time, long limit)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         return statistics.sizeIn(sources, secondsIn(time), SourceSizes::tracesOf, limit);
     }
 
     private double sizeIn(List<SourceSlice> sources, ReadWindow time, long limit)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         return statistics.sizeIn(sources, secondsIn(time), SourceSizes::sizeOf, limit);
     }
 

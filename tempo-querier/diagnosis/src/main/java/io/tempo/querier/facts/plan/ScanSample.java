@@ -8,12 +8,12 @@ import com.google.common.math.LongMath;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.facts.ErrorBursts;
-import io.tempo.core.facts.TraceTimes;
+import io.tempo.core.facts.TraceTimeHistogram;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.BlockSize;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.ScanSizes;
@@ -82,7 +82,7 @@ public final class ScanSample implements WeightedScans {
      */
     static Optional<WeightedScans> of(
             List<PlannedJob> scans, MetricsPlan plan, long maxTraces, SourceStatistics statistics)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         TimeAxis axis = plan.request().axis();
         ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
         Map<UUID, SourceSlice> blocks = new LinkedHashMap<>();
@@ -132,7 +132,7 @@ public final class ScanSample implements WeightedScans {
             MetricsPlan plan,
             long maxTraces,
             SourceStatistics statistics)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         List<BlockMeta> blocks = sources.stream().flatMap(one -> one.stored().stream()).toList();
         ErrorBursts bursts =
                 new ErrorBursts(
@@ -214,7 +214,7 @@ public final class ScanSample implements WeightedScans {
 
     /** The size of the last row group of a block is unknown, so it represents others badly. */
     private static boolean isRemainder(PlannedJob scan) {
-        return scan.job().scope() instanceof Scope.StoredBlock block
+        return scan.job().scope() instanceof JobScope.StoredBlock block
                 && block.fromRowGroup() > 0
                 && block.toRowGroup() >= block.meta().totalRecords();
     }
@@ -227,7 +227,7 @@ public final class ScanSample implements WeightedScans {
     private void visitIntervals(PlannedJob scan, IntervalVisitor visitor) {
         SortedMap<Integer, Double> byInterval = new TreeMap<>();
         for (BlockMeta block : ScanSizes.blocksOf(scan)) {
-            TraceTimes own = times.of(sourceOf(scan, block));
+            TraceTimeHistogram own = times.of(sourceOf(scan, block));
             int last = intervalOf(own.quantile(1) + 1);
             for (int i = intervalOf(own.quantile(0)); i <= last; i++) {
                 // A step can be shorter than a second, and then shares that with others.

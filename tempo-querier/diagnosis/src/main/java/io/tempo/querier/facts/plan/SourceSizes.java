@@ -4,7 +4,7 @@ import com.google.common.collect.Range;
 
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.BlockSize;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.List;
@@ -20,10 +20,10 @@ final class SourceSizes {
     /** Returns the traces of a source; 0 for those of a live-store, which are not known. */
     static long tracesOf(SourceSlice source) {
         return switch (source.source()) {
-            case Scope.Live live -> live.part().traceCount();
-            case Scope.LocalBlock local -> local.part().meta().totalObjects();
-            case Scope.StoredBlock stored -> stored.meta().totalObjects();
-            case Scope.Partitions _ -> 0;
+            case JobScope.Live live -> live.part().traceCount();
+            case JobScope.LocalBlock local -> local.part().meta().totalObjects();
+            case JobScope.StoredBlock stored -> stored.meta().totalObjects();
+            case JobScope.Partitions _ -> 0;
         };
     }
 

@@ -35,29 +35,32 @@ public record SourceStatistics(
                     SourceTimes.NONE, Optional.empty(), Optional.empty(), Optional.empty());
 
     /** Returns times that include those of the blocks among some sources. */
-    SourceTimes timesOf(List<SourceSlice> sources) throws MissingStatistics {
+    SourceTimes timesOf(List<SourceSlice> sources) throws MissingStatisticsException {
         List<SourceSlice> unknown = sources.stream().filter(times::isUnread).toList();
         if (!unknown.isEmpty()) {
-            throw new MissingStatistics(new MissingStatistics.Times(unknown));
+            throw new MissingStatisticsException(new MissingStatisticsException.Times(unknown));
         }
         return times;
     }
 
-    ErrorsByBlock errorsOf(List<SourceSlice> blocks) throws MissingStatistics {
+    ErrorsByBlock errorsOf(List<SourceSlice> blocks) throws MissingStatisticsException {
         return errors.filter(known -> known.getKey().equals(blocks))
-                .orElseThrow(() -> new MissingStatistics(new MissingStatistics.Errors(blocks)))
+                .orElseThrow(() ->
+                        new MissingStatisticsException(
+                                new MissingStatisticsException.Errors(blocks)))
                 .getValue();
     }
 
     Predicate<SourceSlice> matchesOf(List<SourceSlice> sources, IndexPredicate filter)
-            throws MissingStatistics {
-        return matches.orElseThrow(
-                () -> new MissingStatistics(new MissingStatistics.Matches(sources, filter)));
+            throws MissingStatisticsException {
+        return matches.orElseThrow(() ->
+                new MissingStatisticsException(
+                        new MissingStatisticsException.Matches(sources, filter)));
     }
 
-    Map<SourceId, List<HashRange>> rangesOfRecent() throws MissingStatistics {
-        return recentRanges.orElseThrow(
-                () -> new MissingStatistics(new MissingStatistics.RecentRanges()));
+    Map<SourceId, List<HashRange>> rangesOfRecent() throws MissingStatisticsException {
+        return recentRanges.orElseThrow(() ->
+                new MissingStatisticsException(new MissingStatisticsException.RecentRanges()));
     }
 
     /**
@@ -70,7 +73,7 @@ public record SourceStatistics(
             Range<Long> range,
             ToDoubleFunction<SourceSlice> size,
             long limit)
-            throws MissingStatistics {
+            throws MissingStatisticsException {
         List<SourceSlice> near =
                 sources.stream()
                         .filter(one -> range.isConnected(SourceTimes.boundsOf(one)))

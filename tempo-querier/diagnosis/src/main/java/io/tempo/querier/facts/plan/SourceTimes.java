@@ -3,7 +3,7 @@ package io.tempo.querier.facts.plan;
 import com.google.common.collect.Range;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.facts.TraceTimes;
+import io.tempo.core.facts.TraceTimeHistogram;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.HashMap;
@@ -26,15 +26,15 @@ public final class SourceTimes {
     public static final SourceTimes NONE = new SourceTimes(Map.of());
 
     /** Empty for a block that was asked, but told no times. */
-    private final Map<UUID, Optional<TraceTimes>> read;
+    private final Map<UUID, Optional<TraceTimeHistogram>> read;
 
-    private SourceTimes(Map<UUID, Optional<TraceTimes>> read) {
+    private SourceTimes(Map<UUID, Optional<TraceTimeHistogram>> read) {
         this.read = read;
     }
 
     /** Returns these times, and those of the given blocks that have not been read before. */
-    public SourceTimes withUnread(Map<UUID, Optional<TraceTimes>> more) {
-        Map<UUID, Optional<TraceTimes>> all = new HashMap<>(more);
+    public SourceTimes withUnread(Map<UUID, Optional<TraceTimeHistogram>> more) {
+        Map<UUID, Optional<TraceTimeHistogram>> all = new HashMap<>(more);
         all.putAll(read);
         return new SourceTimes(all);
     }
@@ -46,7 +46,7 @@ public final class SourceTimes {
                 .isPresent();
     }
 
-    private Optional<TraceTimes> knownOf(SourceSlice source) {
+    private Optional<TraceTimeHistogram> knownOf(SourceSlice source) {
         return source.source()
                 .block()
                 .map(BlockMeta::blockId)
@@ -59,13 +59,13 @@ public final class SourceTimes {
         return Range.closed(first, Math.max(first, source.times().max() / SECOND));
     }
 
-    private static TraceTimes evenly(SourceSlice source) {
+    private static TraceTimeHistogram evenly(SourceSlice source) {
         Range<Long> bounds = boundsOf(source);
-        return TraceTimes.between(bounds.lowerEndpoint(), bounds.upperEndpoint());
+        return TraceTimeHistogram.between(bounds.lowerEndpoint(), bounds.upperEndpoint());
     }
 
     /** Returns the times of a source's traces, as far as they are known. */
-    public TraceTimes of(SourceSlice source) {
+    public TraceTimeHistogram of(SourceSlice source) {
         return knownOf(source).orElseGet(() -> evenly(source));
     }
 

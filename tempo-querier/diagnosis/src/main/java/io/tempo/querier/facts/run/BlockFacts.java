@@ -7,9 +7,9 @@ import io.tempo.core.facts.FactSums;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.facts.RouteCounter;
 import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.RowGroupFacts;
-import io.tempo.core.facts.SelectedSpans;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.SelectedSpanFacts;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.StoredFacts;
 import io.tempo.core.facts.TableFacts;
@@ -18,10 +18,10 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.SegmentSlice;
-import io.tempo.core.tasks.SharedWork;
+import io.tempo.core.tasks.SingleFlight;
 import io.tempo.querier.BlockIndexReader;
 import io.tempo.querier.JobResources;
-import io.tempo.querier.RowFinder;
+import io.tempo.querier.MatchingRowFinder;
 import io.tempo.querier.facts.scan.FactSource;
 
 import java.io.IOException;
@@ -66,7 +66,7 @@ final class BlockFacts implements FactSource {
 
     /** Returns a value derived from the row group, which is computed once for all jobs. */
     private <T, E extends Exception> T cached(
-            Object what, Class<T> type, SharedWork.Work<T, E> compute, ToLongFunction<T> bytes)
+            Object what, Class<T> type, SingleFlight.Work<T, E> compute, ToLongFunction<T> bytes)
             throws E {
         ColumnCache.Kind kind =
                 type == CountTable.class || type == RouteSeries.class
@@ -170,7 +170,8 @@ final class BlockFacts implements FactSource {
                 };
         if (rows() instanceof StoredFacts stored) {
             index.read(file -> {
-                new SelectedSpans(stored, block.file().share(job), List.of(rowGroup, file.size()))
+                new SelectedSpanFacts(
+                                stored, block.file().share(job), List.of(rowGroup, file.size()))
                         .read(traces, pages, noting);
                 return Optional.of(stored);
             });
@@ -209,7 +210,7 @@ final class BlockFacts implements FactSource {
     }
 
     @Override
-    public void addRoutes(SeriesList routes) throws IOException {
+    public void addRoutes(RouteSeriesAccumulator routes) throws IOException {
         RouteSeries stored =
                 indexed().isEmpty()
                         ? null
@@ -241,7 +242,7 @@ final class BlockFacts implements FactSource {
                 BitSet.class,
                 () -> {
                     BitSet found =
-                            new RowFinder(
+                            new MatchingRowFinder(
                                             query,
                                             job,
                                             context.scheduler(),

@@ -52,7 +52,7 @@ final class FactRun implements RunnerPlugin.SourceVisitor {
      * What the sources of one job share.
      *
      * @param salt as {@link FactSource#salt}
-     * @param steps as {@link JobWork#steps}
+     * @param steps as {@link JobWorkStats#steps}
      */
     record Context(
             JobResources job,

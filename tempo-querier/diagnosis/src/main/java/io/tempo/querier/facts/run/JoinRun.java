@@ -13,10 +13,10 @@ import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JobTooLargeException;
+import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.job.SplitJobException;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ final class JoinRun {
         FactTask task = new FactTask(query.ofSources(), queryStartNanos);
         JoinQuery.Reducer<R> reducer = query.begin();
         ReadErrors errors = new ReadErrors();
-        JobWork work = JobWork.NONE;
+        JobWorkStats work = JobWorkStats.NONE;
         List<UUID> sections = new ArrayList<>();
         for (int i = 0; i < sources.size(); i++) {
             SourceSlice source = sources.get(i);
@@ -72,7 +72,7 @@ final class JoinRun {
     private static List<JobResult> read(Job job, Function<Job, JobResult> reader) {
         try {
             return List.of(reader.apply(job));
-        } catch (SplitJobException | AnswerTooLargeException e) {
+        } catch (JobTooLargeException | AnswerTooLargeException e) {
             if (!job.isSplittable()) {
                 throw e;
             }

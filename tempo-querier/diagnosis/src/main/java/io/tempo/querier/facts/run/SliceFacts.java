@@ -4,15 +4,15 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.FactSums;
 import io.tempo.core.facts.RouteSeries;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.RowGroupFacts;
-import io.tempo.core.facts.SeriesList;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TableFacts;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.recent.SegmentSlice;
 import io.tempo.core.search.MatchingTraces;
-import io.tempo.core.tasks.SharedWork;
+import io.tempo.core.tasks.SingleFlight;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.facts.scan.FactSource;
 
@@ -44,7 +44,7 @@ final class SliceFacts implements FactSource {
     private TableFacts rows() {
         if (rows == null) {
             slice = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
-            rows = SharedWork.inTurn(slice.identity(), context.job()::await, this::makeRows);
+            rows = SingleFlight.inTurn(slice.identity(), context.job()::await, this::makeRows);
             context.job().beforeDecode(rows.traces().decodedBytes());
             context.stats().add(rows.traces().size(), 0, 0);
         }
@@ -89,7 +89,7 @@ final class SliceFacts implements FactSource {
     }
 
     @Override
-    public void addRoutes(SeriesList routes) throws IOException {
+    public void addRoutes(RouteSeriesAccumulator routes) throws IOException {
         TableFacts all = rows();
         RouteSeries series = slice.kept(RouteSeries.class, RouteSeries.class);
         if (series == null) {
@@ -102,7 +102,7 @@ final class SliceFacts implements FactSource {
     @Override
     public BitSet matching(String query) {
         rows();
-        return SharedWork.inTurn(
+        return SingleFlight.inTurn(
                 List.of(slice.identity(), query),
                 context.job()::await,
                 () -> {

@@ -6,10 +6,10 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.facts.ErrorsByBlock;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.SummedFacts;
 import io.tempo.core.facts.TimesByBlock;
-import io.tempo.core.facts.TraceTimes;
+import io.tempo.core.facts.TraceTimeHistogram;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
@@ -85,7 +85,8 @@ final class SummedFactsReader {
 
     private List<RouteSeries> routes(SumsQuery.Routes query, LongConsumer hold)
             throws InterruptedException {
-        SeriesList all = new SeriesList(query.stepSeconds(), query.maxCells());
+        RouteSeriesAccumulator all =
+                new RouteSeriesAccumulator(query.stepSeconds(), query.maxCells());
         read(
                 query.section(),
                 (sum, _) -> {
@@ -108,8 +109,8 @@ final class SummedFactsReader {
     }
 
     private List<TimesByBlock> times(LongConsumer hold) throws InterruptedException {
-        Map<Integer, TraceTimes> all = new HashMap<>();
-        for (Optional<Map<Integer, TraceTimes>> ofFile :
+        Map<Integer, TraceTimeHistogram> all = new HashMap<>();
+        for (Optional<Map<Integer, TraceTimeHistogram>> ofFile :
                 reads.each(task.files(), entry -> from(indexes.open(entry), this::timesIn))) {
             ofFile.ifPresent(some -> some.forEach(all::putIfAbsent));
         }
@@ -123,13 +124,13 @@ final class SummedFactsReader {
      * Unlike a sum, the times of a member stay usable when another has expired. Where a file lacks
      * them, as those of version 0.9 do, the ranges in which the member has spans stand in.
      */
-    private Map<Integer, TraceTimes> timesIn(IndexFile file) throws IOException {
-        Map<Integer, TraceTimes> byMember = new HashMap<>();
+    private Map<Integer, TraceTimeHistogram> timesIn(IndexFile file) throws IOException {
+        Map<Integer, TraceTimeHistogram> byMember = new HashMap<>();
         int pages = SummedFacts.TIMES.membersByPage(file).size();
         for (int page = 0; page < pages; page++) {
             byMember.putAll(SummedFacts.TIMES.read(file, page).times());
         }
-        Map<Integer, TraceTimes> byPosition = new HashMap<>();
+        Map<Integer, TraceTimeHistogram> byPosition = new HashMap<>();
         for (int number = 0; number < file.members().size(); number++) {
             IndexFile.Member member = file.members().get(number);
             Integer position = positions.get(member.block());
@@ -138,10 +139,10 @@ final class SummedFactsReader {
                     || file.memberOf(blocks.get(position)) != number) {
                 continue;
             }
-            Optional<TraceTimes> times =
+            Optional<TraceTimeHistogram> times =
                     byMember.containsKey(number)
                             ? Optional.of(byMember.get(number))
-                            : TraceTimes.within(TimesPart.spanSecondsOf(file, member));
+                            : TraceTimeHistogram.within(TimesPart.spanSecondsOf(file, member));
             times.ifPresent(own -> byPosition.put(position, own));
         }
         return byPosition;

@@ -4,7 +4,7 @@ import com.google.common.collect.Iterables;
 
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.TraceDetails;
-import io.tempo.core.facts.Durations;
+import io.tempo.core.facts.DurationBuckets;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.SpanFacts;
@@ -118,7 +118,7 @@ public final class CallTreeBuilder {
             node.id = spans.id(span);
             node.missingParent = spans.parent(span) < 0 ? missing.getOrDefault(node.id, 0) : 0;
             node.startNanos = start + spans.offsetNanos(span);
-            node.durationNanos = Durations.nanosOf(spans.duration(span));
+            node.durationNanos = DurationBuckets.nanosOf(spans.duration(span));
             node.totalNanos = spans.totalNanos(span);
             node.selfNanos = spans.selfNanos(span);
             nodes.add(node);

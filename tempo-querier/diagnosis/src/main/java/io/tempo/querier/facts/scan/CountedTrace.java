@@ -1,6 +1,6 @@
 package io.tempo.querier.facts.scan;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.TraceFacts;
@@ -22,7 +22,7 @@ public interface CountedTrace {
     /** Returns this trace's row number in {@link #facts}. */
     int row();
 
-    Outcome outcome();
+    TraceOutcome outcome();
 
     /**
      * Returns the spans in which errors began. If one is the cause of the trace's outcome, it comes
@@ -31,8 +31,8 @@ public interface CountedTrace {
     List<ErrorFact> errors();
 
     /**
-     * Returns whether the trace is background work ({@link io.tempo.core.cause.Background}), which
-     * does not count as a request.
+     * Returns whether the trace is background work ({@link
+     * io.tempo.core.cause.BackgroundTraceDetector}), which does not count as a request.
      */
     boolean isBackground();
 

@@ -4,8 +4,8 @@ import com.google.common.hash.Hashing;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.counts.CountTable;
+import io.tempo.core.facts.RouteSeriesAccumulator;
 import io.tempo.core.facts.RowGroupFacts;
-import io.tempo.core.facts.SeriesList;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.TenantId;
@@ -52,7 +52,7 @@ public interface FactSource {
      * list. If only the whole block has such series, its first row group adds them, and the others
      * add nothing.
      */
-    void addRoutes(SeriesList routes) throws IOException;
+    void addRoutes(RouteSeriesAccumulator routes) throws IOException;
 
     /**
      * Returns the row numbers of the traces whose spans match a TraceQL search. Callers must not

@@ -1,6 +1,6 @@
 package io.tempo.querier.facts.scan;
 
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.facts.ErrorFact;
 import io.tempo.core.facts.TraceFacts;
 
@@ -11,8 +11,10 @@ import java.util.List;
  */
 public record WholeTrace(TraceFacts facts, int row) implements CountedTrace {
     @Override
-    public Outcome outcome() {
-        return facts.hasErrors(row) && isBackground() ? Outcome.BACKGROUND : facts.outcome(row);
+    public TraceOutcome outcome() {
+        return facts.hasErrors(row) && isBackground()
+                ? TraceOutcome.BACKGROUND
+                : facts.outcome(row);
     }
 
     @Override

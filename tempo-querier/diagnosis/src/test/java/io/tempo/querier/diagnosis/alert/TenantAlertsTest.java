@@ -52,8 +52,8 @@ class TenantAlertsTest {
     @Test
     void aRecurrenceContinuesTheAlert() {
         poll(13, errors(Phase.RECOVERED, 12));
-        Poll again =
-                new Poll(
+        IncidentPollResult again =
+                new IncidentPollResult(
                         List.of(errors(Phase.RECOVERED, 12), errors(Phase.ONGOING, 27)), List.of());
         assertThat(alerts.update(again, at(27))).as("a new alert").isFalse();
         assertThat(alerts.due(at(27), at(26))).extracting(Alert::endsAt).containsExactly(at(42));
@@ -87,7 +87,9 @@ class TenantAlertsTest {
     @Test
     void failedAndPartialSearchesRenewForAnHourAndEndNothing() {
         poll(10, errors(Phase.ONGOING, 10));
-        alerts.update(new Poll(List.of(errors(Phase.RECOVERED, 11)), List.of("a block")), at(13));
+        alerts.update(
+                new IncidentPollResult(List.of(errors(Phase.RECOVERED, 11)), List.of("a block")),
+                at(13));
         assertThat(alerts.due(at(50), at(49))).extracting(Alert::endsAt).containsExactly(at(65));
         assertThat(alerts.due(at(71), at(70)))
                 .singleElement()
@@ -100,10 +102,15 @@ class TenantAlertsTest {
     void missingDataBeginsNoSilence() {
         FaultState silence =
                 fault(IncidentKind.FEWER_CALLS, Severity.WARNING, CART, Phase.ONGOING, 10);
-        assertThat(alerts.update(new Poll(List.of(silence), List.of("a block")), at(10))).isFalse();
         assertThat(
                         alerts.update(
-                                new Poll(List.of(errors(Phase.ONGOING, 10)), List.of("a block")),
+                                new IncidentPollResult(List.of(silence), List.of("a block")),
+                                at(10)))
+                .isFalse();
+        assertThat(
+                        alerts.update(
+                                new IncidentPollResult(
+                                        List.of(errors(Phase.ONGOING, 10)), List.of("a block")),
                                 at(10)))
                 .isTrue();
     }
@@ -159,7 +166,7 @@ class TenantAlertsTest {
     @Test
     void aWarningWithoutTrafficSurvivesARestartAndAnIncompleteSearch() {
         restart(poll(10, fault(IncidentKind.SLOWER, Severity.WARNING, CART, Phase.ONGOING, 10)));
-        alerts.update(new Poll(List.of(), List.of("a block")), at(19));
+        alerts.update(new IncidentPollResult(List.of(), List.of("a block")), at(19));
         assertThat(
                         poll(
                                 20,
@@ -189,7 +196,7 @@ class TenantAlertsTest {
 
     /** Returns what is due for an Alertmanager that has accepted everything a minute before. */
     private List<Alert> poll(int minute, FaultState... faults) {
-        alerts.update(new Poll(List.of(faults), List.of()), at(minute));
+        alerts.update(new IncidentPollResult(List.of(faults), List.of()), at(minute));
         return alerts.due(at(minute), at(minute - 1));
     }
 

@@ -10,8 +10,8 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.requests.RequestCounter;
 import io.tempo.querier.diagnosis.requests.RequestReport;
-import io.tempo.querier.diagnosis.requests.Requests;
 
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +48,7 @@ class ThousandsOfErrorsTest {
                 .inBlocks(one ->
                         one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 50_000_000_000L);
 
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+        ErrorReport errors = source.ask(traces -> ErrorReportBuilder.report(traces, RANGE, 10));
 
         assertThat(errors.groups().subList(0, 2))
                 .extracting(ErrorReport.Group::service, ErrorReport.Group::failed)
@@ -61,7 +61,7 @@ class ThousandsOfErrorsTest {
         DiagnosisFilter free =
                 DiagnosisFilter.of(
                         "{ span.plan = `free` }", RANGE.startSeconds(), RANGE.endSeconds());
-        RequestReport filtered = source.ask(traces -> Requests.count(traces, free, 10));
+        RequestReport filtered = source.ask(traces -> RequestCounter.count(traces, free, 10));
         assertThat(filtered.requestsWithErrors()).isEqualTo(6900);
 
         ChangeReport changes =
@@ -89,7 +89,7 @@ class ThousandsOfErrorsTest {
                         one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
 
         List<ErrorReport.Group> groups =
-                source.ask(traces -> ErrorGroups.report(traces, RANGE, 10)).groups();
+                source.ask(traces -> ErrorReportBuilder.report(traces, RANGE, 10)).groups();
 
         assertThat(groups.subList(0, 2))
                 .extracting(
@@ -98,10 +98,11 @@ class ThousandsOfErrorsTest {
                         ErrorReport.Group::trend)
                 .containsExactly(tuple("cache", 30L, "new"), tuple("mailer", 1L, ""));
         Optional<ErrorImpact> impact =
-                source.ask(traces -> ErrorGroups.impact(traces, RANGE, 10, groups.getFirst().id()));
+                source.ask(traces ->
+                        ErrorReportBuilder.impact(traces, RANGE, 10, groups.getFirst().id()));
         assertThat(impact).isPresent();
         DiagnosisFilter paid = RANGE.withQuery("{ span.plan = `paid` }");
-        assertThat(source.ask(traces -> ErrorGroups.report(traces, paid, 10)).groups())
+        assertThat(source.ask(traces -> ErrorReportBuilder.report(traces, paid, 10)).groups())
                 .extracting(ErrorReport.Group::service, ErrorReport.Group::requests)
                 .containsExactly(tuple("tax", 1L));
     }
@@ -118,7 +119,7 @@ class ThousandsOfErrorsTest {
         source.inBlocks(_ -> 0);
         DiagnosisFilter free = RANGE.withQuery("{ span.plan = `free` }");
 
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, free, 10));
+        ErrorReport errors = source.ask(traces -> ErrorReportBuilder.report(traces, free, 10));
 
         assertThat(errors.groups().size() + errors.omittedGroups()).isEqualTo(130);
     }
@@ -134,7 +135,7 @@ class ThousandsOfErrorsTest {
                         one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
         DiagnosisFilter free = RANGE.withQuery("{ span.plan = `free` }");
 
-        assertThat(source.ask(traces -> ErrorGroups.report(traces, free, 10)).groups())
+        assertThat(source.ask(traces -> ErrorReportBuilder.report(traces, free, 10)).groups())
                 .extracting(ErrorReport.Group::service, ErrorReport.Group::trend)
                 .containsExactly(tuple("fraud", "new"));
     }
@@ -157,13 +158,16 @@ class ThousandsOfErrorsTest {
         source.inBlocks(_ -> 0);
 
         ErrorReport.Group fraud =
-                source.ask(traces -> ErrorGroups.report(traces, RANGE, 10)).groups().getFirst();
+                source.ask(traces -> ErrorReportBuilder.report(traces, RANGE, 10))
+                        .groups()
+                        .getFirst();
 
         assertThat(fraud.failed()).isEqualTo(500);
         assertThat(fraud.roots()).hasSizeGreaterThan(2);
         assertThat(fraud.examinedTraces()).isEqualTo(500);
         assertThat(
-                        source.ask(traces -> ErrorGroups.impact(traces, RANGE, 10, fraud.id()))
+                        source.ask(traces ->
+                                        ErrorReportBuilder.impact(traces, RANGE, 10, fraud.id()))
                                 .orElseThrow()
                                 .text())
                 .isEqualTo("500 requests, 2% shop0 buya");
@@ -242,7 +246,7 @@ class ThousandsOfErrorsTest {
         source.inBlocks(_ -> 0);
         DiagnosisFilter web = RANGE.withQuery("{ resource.service.name = `web` }");
 
-        assertThat(source.ask(traces -> Requests.count(traces, web, 10)).requests())
+        assertThat(source.ask(traces -> RequestCounter.count(traces, web, 10)).requests())
                 .isEqualTo(20_000);
     }
 

@@ -13,8 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesKey.Kind;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
 
 import org.junit.jupiter.api.Test;
 
@@ -276,8 +276,8 @@ class DetectionRulesTest {
 
     @Test
     void aServiceThatNobodyCallsIsSilentOnlyAfterThreeMinutes() throws Exception {
-        SeriesKey calls = key("web", Kind.CALLS, "cart", "");
-        SeriesKey cart = key("cart", Kind.REQUESTS);
+        RouteSeriesKey calls = key("web", Kind.CALLS, "cart", "");
+        RouteSeriesKey cart = key("cart", Kind.REQUESTS);
         assertLimit(
                 170,
                 180,

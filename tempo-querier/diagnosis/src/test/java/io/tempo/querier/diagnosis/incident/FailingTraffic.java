@@ -158,7 +158,7 @@ final class FailingTraffic {
     /** Returns the incidents of errors among the traces of a query. */
     List<Incident> incidents(String query) throws Exception {
         return source
-                .ask(session -> Incidents.find(session, range(query), Set.of()))
+                .ask(session -> IncidentFinder.find(session, range(query), Set.of()))
                 .incidents()
                 .stream()
                 .filter(incident -> incident.cause() != null)
@@ -168,7 +168,7 @@ final class FailingTraffic {
     /** Returns the faults for which a critical alert is sent. */
     List<FaultState> critical() throws Exception {
         return source
-                .ask(session -> Incidents.states(session, range(""), Severity.WARNING))
+                .ask(session -> IncidentFinder.states(session, range(""), Severity.WARNING))
                 .stream()
                 .filter(state -> state.severity() == Severity.CRITICAL)
                 .toList();

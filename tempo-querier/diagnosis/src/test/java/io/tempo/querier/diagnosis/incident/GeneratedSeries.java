@@ -2,11 +2,11 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.facts.Deployment;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesKey.Kind;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -26,23 +26,24 @@ final class GeneratedSeries {
     /** The Unix second of the time 0. */
     static final long ZERO = 10L * DAY + 11 * HOUR;
 
-    static final SeriesKey REQUESTS = key("web", Kind.REQUESTS);
-    static final SeriesKey OWN_CODE = key("web", Kind.OWN_CODE);
-    static final SeriesKey FAILURES = error(Kind.FAILURES, "a");
-    static final SeriesKey REFUSALS = error(Kind.OTHER_ERRORS, "a");
+    static final RouteSeriesKey REQUESTS = key("web", Kind.REQUESTS);
+    static final RouteSeriesKey OWN_CODE = key("web", Kind.OWN_CODE);
+    static final RouteSeriesKey FAILURES = error(Kind.FAILURES, "a");
+    static final RouteSeriesKey REFUSALS = error(Kind.OTHER_ERRORS, "a");
 
-    private record Part(SeriesKey key, int from, int to, int every, int count, double millis) {}
+    private record Part(
+            RouteSeriesKey key, int from, int to, int every, int count, double millis) {}
 
     private final List<Part> parts = new ArrayList<>();
     private final List<RandomRoute> routes = new ArrayList<>();
 
-    static SeriesKey key(String service, Kind kind) {
-        return SeriesKey.of(service, "GET /", kind);
+    static RouteSeriesKey key(String service, Kind kind) {
+        return RouteSeriesKey.of(service, "GET /", kind);
     }
 
     /** A series of a service's route that involves another service, or an operation of its own. */
-    static SeriesKey key(String service, Kind kind, String otherService, String operation) {
-        return new SeriesKey(
+    static RouteSeriesKey key(String service, Kind kind, String otherService, String operation) {
+        return new RouteSeriesKey(
                 service,
                 "GET /",
                 kind,
@@ -55,18 +56,18 @@ final class GeneratedSeries {
                 false);
     }
 
-    static SeriesKey error(Kind kind, String id) {
-        return new SeriesKey(
+    static RouteSeriesKey error(Kind kind, String id) {
+        return new RouteSeriesKey(
                 "web", "GET /", kind, "", "", "GET /", id, Deployment.UNKNOWN, 1, false);
     }
 
     /** Adds this many requests to each step of ten seconds. */
-    GeneratedSeries add(SeriesKey key, int from, int to, int count) {
+    GeneratedSeries add(RouteSeriesKey key, int from, int to, int count) {
         return add(key, from, to, 10, count, 1);
     }
 
     /** Adds this many requests, of a duration, in each interval of this many seconds. */
-    GeneratedSeries add(SeriesKey key, int from, int to, int every, int count, double millis) {
+    GeneratedSeries add(RouteSeriesKey key, int from, int to, int every, int count, double millis) {
         parts.add(new Part(key, from, to, every, count, millis));
         return this;
     }
@@ -94,7 +95,7 @@ final class GeneratedSeries {
     /** Returns the incidents of up to six hours, as they are seen at the end of that time. */
     List<RatedIncident> between(int start, int now) throws InterruptedException {
         DiagnosisFilter range = DiagnosisFilter.of("", ZERO + start, ZERO + now - 1);
-        TimeGrid grid = TimeGrid.lookingBack(range.startSeconds(), range.endSeconds(), 10);
+        StepGrid grid = StepGrid.lookingBack(range.startSeconds(), range.endSeconds(), 10);
         List<DetectedIncident> all = new ArrayList<>();
         for (SeriesSet series : on(grid).byEnvironment()) {
             all.addAll(
@@ -104,11 +105,11 @@ final class GeneratedSeries {
                             series,
                             range.endSeconds()));
         }
-        SeriesSet history = on(TimeGrid.covering(ZERO + now - 3L * DAY, range.endSeconds(), 60));
+        SeriesSet history = on(StepGrid.covering(ZERO + now - 3L * DAY, range.endSeconds(), 60));
         return RatedIncident.of(all, one -> one.isIn(range), _ -> () -> history);
     }
 
-    private SeriesSet on(TimeGrid grid) {
+    private SeriesSet on(StepGrid grid) {
         return SeriesSet.of(
                 grid,
                 Stream.concat(

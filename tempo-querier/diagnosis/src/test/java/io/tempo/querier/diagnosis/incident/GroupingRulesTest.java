@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Iterables;
 
 import io.tempo.core.facts.Deployment;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesKey.Kind;
-import io.tempo.querier.diagnosis.incident.series.Period;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
+import io.tempo.querier.diagnosis.incident.series.AnomalyPeriod;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +27,7 @@ class GroupingRulesTest {
 
     private static final int START = -2 * HOUR;
     private static final int NOW = 55 * MINUTE;
-    private static final TimeGrid GRID = new TimeGrid(0, 0, 10, 1000);
+    private static final StepGrid GRID = new StepGrid(0, 0, 10, 1000);
 
     @Test
     void periodsBeginTogetherWithinFortySecondsAndATenthOfTheShorterUpToTwoMinutes() {
@@ -47,9 +47,9 @@ class GroupingRulesTest {
 
     @Test
     void rareRequestsWidenTheTolerance() {
-        assertThat(new Period(GRID, 0, 9, true, 3).beginsWith(period(70, 160))).isFalse();
-        assertThat(period(0, 90).beginsWith(new Period(GRID, 7, 16, true, 3))).isTrue();
-        assertThat(period(0, 90).beginsWith(new Period(GRID, 8, 17, true, 3))).isFalse();
+        assertThat(new AnomalyPeriod(GRID, 0, 9, true, 3).beginsWith(period(70, 160))).isFalse();
+        assertThat(period(0, 90).beginsWith(new AnomalyPeriod(GRID, 7, 16, true, 3))).isTrue();
+        assertThat(period(0, 90).beginsWith(new AnomalyPeriod(GRID, 8, 17, true, 3))).isFalse();
     }
 
     @Test
@@ -61,7 +61,7 @@ class GroupingRulesTest {
 
     @Test
     void failuresOfTwoServicesAreOneIncidentIfOneCallsTheOtherAndTheyCoincide() throws Exception {
-        SeriesKey calls = key("web", Kind.CALLS, "cart", "");
+        RouteSeriesKey calls = key("web", Kind.CALLS, "cart", "");
         assertThat(bothFailing(60).add(calls, START, NOW, 10).at(NOW)).hasSize(1);
         assertThat(bothFailing(70).add(calls, START, NOW, 10).at(NOW)).hasSize(2);
         assertThat(bothFailing(0).at(NOW)).hasSize(2);
@@ -128,8 +128,8 @@ class GroupingRulesTest {
         assertThat(release(-60, 79)).isEmpty();
     }
 
-    private static Period period(int start, int end) {
-        return new Period(GRID, start / 10, end / 10, true, 0);
+    private static AnomalyPeriod period(int start, int end) {
+        return new AnomalyPeriod(GRID, start / 10, end / 10, true, 0);
     }
 
     private static GeneratedSeries twoServices() {
@@ -138,14 +138,14 @@ class GroupingRulesTest {
                 .add(key("cart", Kind.REQUESTS), START, NOW, 100);
     }
 
-    private static void slow(GeneratedSeries series, SeriesKey key, int from, int to) {
+    private static void slow(GeneratedSeries series, RouteSeriesKey key, int from, int to) {
         series.add(key, START, from, 10, 100, 10)
                 .add(key, from, to, 10, 100, 2000)
                 .add(key, to, NOW, 10, 100, 10);
     }
 
-    private static SeriesKey keyOf(String service, Kind kind, String peer, String error) {
-        return new SeriesKey(
+    private static RouteSeriesKey keyOf(String service, Kind kind, String peer, String error) {
+        return new RouteSeriesKey(
                 service, "GET /", kind, peer, "", "", error, Deployment.UNKNOWN, 1, false);
     }
 
@@ -173,12 +173,12 @@ class GroupingRulesTest {
                                 .add(requests("2"), deployed, NOW, 100)
                                 .add(failures("web", "", "1"), 0, 300, 100 - percent)
                                 .add(failures("web", "", "2"), 0, 300, percent));
-        return Releases.behind(incident.cause(), incident.series())
+        return ReleaseFinder.behind(incident.cause(), incident.series())
                 .map(IncidentReport.Release::version);
     }
 
-    private static SeriesKey requests(String version) {
-        return new SeriesKey(
+    private static RouteSeriesKey requests(String version) {
+        return new RouteSeriesKey(
                 "web",
                 "GET /",
                 Kind.REQUESTS,
@@ -191,8 +191,8 @@ class GroupingRulesTest {
                 false);
     }
 
-    private static SeriesKey failures(String service, String peer, String version) {
-        return new SeriesKey(
+    private static RouteSeriesKey failures(String service, String peer, String version) {
+        return new RouteSeriesKey(
                 service,
                 "GET /",
                 Kind.FAILURES,

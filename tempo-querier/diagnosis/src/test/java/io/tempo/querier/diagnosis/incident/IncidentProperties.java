@@ -17,7 +17,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.RealTraffic;
 import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.changes.ChangeAnalyzer;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.facts.plan.TestBudgets;
 
@@ -119,7 +119,9 @@ class IncidentProperties {
             // A range that ends within it does not take it for ongoing.
             assertThat(find(source, "", fault.from + 200, fault.from + 300)).contains(one);
             IncidentId id = IncidentId.parse(one.id()).orElseThrow();
-            assertThat(source.ask(traces -> Incidents.withId(traces, "", id, Set.of())).incidents())
+            assertThat(
+                            source.ask(traces -> IncidentFinder.withId(traces, "", id, Set.of()))
+                                    .incidents())
                     .containsExactly(one);
             assertThat(
                             find(
@@ -549,7 +551,8 @@ class IncidentProperties {
     private static List<Incident> find(SpanSource source, String query, long start, long end)
             throws Exception {
         return source.ask(traces ->
-                        Incidents.find(traces, DiagnosisFilter.of(query, start, end), Set.of()))
+                        IncidentFinder.find(
+                                traces, DiagnosisFilter.of(query, start, end), Set.of()))
                 .incidents();
     }
 
@@ -566,16 +569,16 @@ class IncidentProperties {
 
         IncidentReport report =
                 source.ask(traces ->
-                        Incidents.find(
+                        IncidentFinder.find(
                                 traces,
                                 DiagnosisFilter.of("", 1000 + 4 * 60, 999 + 40 * 60),
-                                Set.of(Incidents.Detail.CHANGES)));
+                                Set.of(IncidentFinder.Detail.CHANGES)));
         IncidentReport.Comparison times = report.incidents().getFirst().compared();
         assertThat(report.changes())
                 .usingRecursiveComparison()
                 .isEqualTo(
                         source.ask(traces ->
-                                Changes.between(
+                                ChangeAnalyzer.between(
                                                 traces,
                                                 DiagnosisFilter.of("", times.start(), times.end()),
                                                 DiagnosisFilter.of(
@@ -611,7 +614,7 @@ class IncidentProperties {
                 DiagnosisFilter.of("{ resource.service.name = `shop` }", 1200, 1199 + 16 * 60);
 
         IncidentReport report =
-                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, Set.of()));
+                source.inBlocks(_ -> 0).ask(traces -> IncidentFinder.find(traces, shop, Set.of()));
 
         assertThat(report.incidents())
                 .singleElement()
@@ -632,7 +635,7 @@ class IncidentProperties {
                 DiagnosisFilter.of("{ resource.service.name = `shop` }", 1200, 1199 + 16 * 60);
 
         IncidentReport report =
-                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, Set.of()));
+                source.inBlocks(_ -> 0).ask(traces -> IncidentFinder.find(traces, shop, Set.of()));
 
         assertThat(report.incidents())
                 .singleElement()
@@ -789,7 +792,8 @@ class IncidentProperties {
                         .orElseThrow();
         Incident incident =
                 source.ask(session ->
-                                Incidents.withId(session, "", id, Set.of(Incidents.Detail.CHART)))
+                                IncidentFinder.withId(
+                                        session, "", id, Set.of(IncidentFinder.Detail.CHART)))
                         .incidents()
                         .getFirst();
         assertThat(incident.time().ongoing()).isFalse();
@@ -817,10 +821,10 @@ class IncidentProperties {
                         one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()));
         source.ask(session -> {
             IncidentReport report =
-                    Incidents.find(
+                    IncidentFinder.find(
                             session,
                             DiagnosisFilter.of("", 1200, 3899),
-                            EnumSet.allOf(Incidents.Detail.class));
+                            EnumSet.allOf(IncidentFinder.Detail.class));
             assertThat(report.incidents()).hasSizeGreaterThan(8);
             assertThat(session.queries().jobs()).isLessThanOrEqualTo(500);
             return report;

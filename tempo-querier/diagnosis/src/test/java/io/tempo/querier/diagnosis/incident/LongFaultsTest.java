@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Iterables;
 
 import io.tempo.core.facts.Deployment;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 
 import org.junit.jupiter.api.Test;
 
@@ -155,8 +155,8 @@ class LongFaultsTest {
                 .doesNotHaveDuplicates();
     }
 
-    private static SeriesKey in(String environment, SeriesKey key) {
-        return new SeriesKey(
+    private static RouteSeriesKey in(String environment, RouteSeriesKey key) {
+        return new RouteSeriesKey(
                 key.service(),
                 key.route(),
                 key.kind(),

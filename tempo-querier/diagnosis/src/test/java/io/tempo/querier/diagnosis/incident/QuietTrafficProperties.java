@@ -7,7 +7,7 @@ import static io.tempo.querier.diagnosis.incident.GeneratedSeries.ZERO;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
 import io.tempo.querier.diagnosis.incident.RandomRoute.Durations;
@@ -116,7 +116,7 @@ class QuietTrafficProperties {
                                 .formatted(
                                         one.rating().anomaly().kind(),
                                         one.rating().anomaly().buckets().keySet().stream()
-                                                .map(SeriesKey::route)
+                                                .map(RouteSeriesKey::route)
                                                 .toList(),
                                         start,
                                         rate));

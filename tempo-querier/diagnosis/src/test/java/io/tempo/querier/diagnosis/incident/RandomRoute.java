@@ -4,10 +4,10 @@ import static io.tempo.querier.diagnosis.incident.GeneratedSeries.ZERO;
 
 import io.tempo.core.facts.Deployment;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesKey.Kind;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.StepGrid;
 
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -107,9 +107,9 @@ final class RandomRoute {
         return count;
     }
 
-    Stream<SeriesSet.Term> termsOn(TimeGrid grid) {
-        SeriesKey error =
-                new SeriesKey(
+    Stream<SeriesSet.Term> termsOn(StepGrid grid) {
+        RouteSeriesKey error =
+                new RouteSeriesKey(
                         "web",
                         name,
                         Kind.FAILURES,
@@ -121,8 +121,8 @@ final class RandomRoute {
                         1,
                         false);
         return Stream.of(
-                        requests.termsOn(grid, SeriesKey.of("web", name, Kind.REQUESTS)),
-                        ownCode.termsOn(grid, SeriesKey.of("web", name, Kind.OWN_CODE)),
+                        requests.termsOn(grid, RouteSeriesKey.of("web", name, Kind.REQUESTS)),
+                        ownCode.termsOn(grid, RouteSeriesKey.of("web", name, Kind.OWN_CODE)),
                         failures.termsOn(grid, error))
                 .flatMap(terms -> terms);
     }
@@ -130,7 +130,7 @@ final class RandomRoute {
     /** One series, in the fine and in the coarse steps of a grid, as a query reads it. */
     private static final class Counts {
         private final Cells fine = new Cells(STEP);
-        private final Cells coarse = new Cells(TimeGrid.COARSE_SECONDS);
+        private final Cells coarse = new Cells(StepGrid.COARSE_SECONDS);
 
         void add(int second, int bucket, long count, long micros) {
             if (count > 0) {
@@ -139,7 +139,7 @@ final class RandomRoute {
             }
         }
 
-        Stream<SeriesSet.Term> termsOn(TimeGrid grid, SeriesKey key) {
+        Stream<SeriesSet.Term> termsOn(StepGrid grid, RouteSeriesKey key) {
             return Stream.concat(
                     coarse.between(key, grid.firstSecond(), grid.fineSecond()),
                     fine.between(key, grid.fineSecond(), grid.second(grid.steps())));
@@ -173,7 +173,7 @@ final class RandomRoute {
             values[at + 3] += micros;
         }
 
-        Stream<SeriesSet.Term> between(SeriesKey key, long start, long end) {
+        Stream<SeriesSet.Term> between(RouteSeriesKey key, long start, long end) {
             int from = firstFrom(start);
             int to = firstFrom(end);
             SeriesSet.Term term =

@@ -11,8 +11,8 @@ import static io.tempo.querier.diagnosis.incident.GeneratedSeries.key;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesKey.Kind;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.core.facts.RouteSeriesKey.Kind;
 
 import org.junit.jupiter.api.Test;
 
@@ -68,7 +68,7 @@ class SeverityRulesTest {
 
     @Test
     void failuresMustBeTwiceAsFrequentAsAnyOfTheDayBefore() throws Exception {
-        SeriesKey other = error(Kind.FAILURES, "b");
+        RouteSeriesKey other = error(Kind.FAILURES, "b");
         assertLimit(
                 Severity.CRITICAL,
                 35,
@@ -276,7 +276,7 @@ class SeverityRulesTest {
         int count = every == 10 ? 10 : 1;
         GeneratedSeries series =
                 steady(10).add(key("web", Kind.SENDING, "", "send"), START, END, every, count, 1);
-        for (SeriesKey key :
+        for (RouteSeriesKey key :
                 List.of(key("mail", Kind.MESSAGES), key("mail", Kind.QUEUE, "web", "send"))) {
             series.add(key, START, -DAY, every, count, 1)
                     .add(key, -DAY + HOUR, 0, every, count, 1)

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceOutcome;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
@@ -23,8 +23,8 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
@@ -65,7 +65,7 @@ final class ReadPlannerTest {
     private final ErrorsByBlock storedErrors = new ErrorsByBlock(10);
 
     private interface Step<T> {
-        T of(FactPlanner planner) throws MissingStatistics;
+        T of(FactPlanner planner) throws MissingStatisticsException;
     }
 
     /** Plans for blocks whose traces are spread evenly. */
@@ -80,10 +80,10 @@ final class ReadPlannerTest {
                         new FactPlanner(
                                 new SourceStatistics(times, matches, errors, ranges),
                                 ReadBudget.DEFAULT));
-            } catch (MissingStatistics missing) {
+            } catch (MissingStatisticsException missing) {
                 needs.add(missing.need().getClass());
                 switch (missing.need()) {
-                    case MissingStatistics.Times need ->
+                    case MissingStatisticsException.Times need ->
                             times =
                                     times.withUnread(
                                             need.blocks().stream()
@@ -94,10 +94,11 @@ final class ReadPlannerTest {
                                                                                     .orElseThrow()
                                                                                     .blockId(),
                                                                     _ -> Optional.empty())));
-                    case MissingStatistics.Errors need ->
+                    case MissingStatisticsException.Errors need ->
                             errors = Optional.of(Map.entry(need.blocks(), storedErrors));
-                    case MissingStatistics.Matches _ -> matches = Optional.of(matching);
-                    case MissingStatistics.RecentRanges _ -> ranges = Optional.of(Map.of());
+                    case MissingStatisticsException.Matches _ -> matches = Optional.of(matching);
+                    case MissingStatisticsException.RecentRanges _ ->
+                            ranges = Optional.of(Map.of());
                 }
             }
         }
@@ -190,7 +191,9 @@ final class ReadPlannerTest {
         assertThat(sample.neighbours()).isNotEmpty().allMatch(one -> plan.weightOf(one.id()) == 0);
         assertThat(sample.warning().orElseThrow()).contains("16 of 2000 blocks");
         assertThat(needs)
-                .containsExactly(MissingStatistics.Errors.class, MissingStatistics.Times.class);
+                .containsExactly(
+                        MissingStatisticsException.Errors.class,
+                        MissingStatisticsException.Times.class);
         assertThat(WITHOUT_STATISTICS.errors(plan).sample().orElseThrow().counted()).isNotEmpty();
     }
 
@@ -203,7 +206,7 @@ final class ReadPlannerTest {
 
         assertThat(plan.coverage()).isEqualTo(Coverage.Complete.ALL);
         assertThat(plan.sources()).isEqualTo(all.subList(699, 702));
-        assertThat(needs).containsExactly(MissingStatistics.Matches.class);
+        assertThat(needs).containsExactly(MissingStatisticsException.Matches.class);
     }
 
     @Test
@@ -273,7 +276,7 @@ final class ReadPlannerTest {
                                 CountKey.Kind.ERROR,
                                 service,
                                 "GET",
-                                Outcome.FAILED,
+                                TraceOutcome.FAILED,
                                 id,
                                 message,
                                 0,
@@ -325,7 +328,8 @@ final class ReadPlannerTest {
                                 new Job.Scan(
                                         TENANT,
                                         task,
-                                        new Scope.StoredBlock(block.stored().orElseThrow(), 0, 1))))
+                                        new JobScope.StoredBlock(
+                                                block.stored().orElseThrow(), 0, 1))))
                 .toList();
     }
 

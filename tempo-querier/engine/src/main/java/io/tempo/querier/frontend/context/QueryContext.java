@@ -18,7 +18,7 @@ public final class QueryContext {
     private final Caller caller;
     private final Operation operation;
     private final String text;
-    private final Explanation explanation;
+    private final ExplainListener explanation;
     private final long beganNanos = System.nanoTime();
     private final long timeoutNanos;
     private final AtomicLong firstJobNanos = new AtomicLong(-1);
@@ -43,7 +43,7 @@ public final class QueryContext {
             Operation operation,
             String text,
             Duration timeout,
-            Explanation explanation) {
+            ExplainListener explanation) {
         this.caller = caller;
         this.operation = operation;
         this.text = text;
@@ -72,7 +72,7 @@ public final class QueryContext {
         return text;
     }
 
-    public Explanation explanation() {
+    public ExplainListener explanation() {
         return explanation;
     }
 

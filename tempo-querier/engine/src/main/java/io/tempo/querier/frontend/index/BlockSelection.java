@@ -4,10 +4,10 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
-import io.tempo.querier.job.BlockChoice;
+import io.tempo.querier.job.BlockScanDecision;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 public final class BlockSelection {
 
     private final List<BlockMeta> blocks;
-    private final IdentityHashMap<BlockMeta, BlockChoice> choices;
+    private final IdentityHashMap<BlockMeta, BlockScanDecision> choices;
     private final IdentityHashMap<BlockMeta, BlockPart> local = new IdentityHashMap<>();
     private final boolean usesIndex;
     private boolean hasResults;
@@ -36,8 +36,8 @@ public final class BlockSelection {
         this.blocks = blocks;
         this.usesIndex = usesIndex;
         this.choices = new IdentityHashMap<>(blocks.size());
-        String reason = usesIndex ? BlockChoice.NO_INDEX : "index=false";
-        blocks.forEach(meta -> choices.put(meta, new BlockChoice(reason)));
+        String reason = usesIndex ? BlockScanDecision.NO_INDEX : "index=false";
+        blocks.forEach(meta -> choices.put(meta, new BlockScanDecision(reason)));
         parts.forEach(part -> local.put(part.meta(), part));
     }
 
@@ -46,13 +46,13 @@ public final class BlockSelection {
         return toAsk(_ -> true);
     }
 
-    List<BlockMeta> toAsk(Predicate<BlockChoice> wanted) {
-        Predicate<BlockChoice> isOpen =
+    List<BlockMeta> toAsk(Predicate<BlockScanDecision> wanted) {
+        Predicate<BlockScanDecision> isOpen =
                 choice -> usesIndex && choice.isScanned() && (choice.isIndexed() || !hasResults);
         return blocks.stream().filter(meta -> isOpen.and(wanted).test(choices.get(meta))).toList();
     }
 
-    BlockChoice choice(BlockMeta meta) {
+    BlockScanDecision choice(BlockMeta meta) {
         return choices.get(meta);
     }
 
@@ -62,7 +62,7 @@ public final class BlockSelection {
     }
 
     /** Adds the result of a job. */
-    void narrow(Scope.Places asked, List<BlockChoice> results) {
+    void narrow(JobScope.Places asked, List<BlockScanDecision> results) {
         for (int i = 0; i < results.size(); i++) {
             BlockMeta meta =
                     local.isEmpty()
@@ -87,7 +87,7 @@ public final class BlockSelection {
 
     /** Whether a block needs a job. So does any that this selection was not made for. */
     public boolean isScanned(BlockMeta meta) {
-        BlockChoice choice = choices.get(meta);
+        BlockScanDecision choice = choices.get(meta);
         return choice == null || choice.isScanned();
     }
 
@@ -99,10 +99,10 @@ public final class BlockSelection {
     /** Jobs for those row groups and stripes of a job that are left. */
     public List<PlannedJob> cut(PlannedJob planned) {
         return switch (planned.job()) {
-            case Job.Scan(_, Task.OfTables<?> task, Scope.StoredBlock stored, _)
+            case Job.Scan(_, Task.OfTables<?> task, JobScope.StoredBlock stored, _)
                     when isIndexed(stored.meta()) ->
                     cut(planned, task, stored);
-            case Job.Scan(_, _, Scope.Places places, _)
+            case Job.Scan(_, _, JobScope.Places places, _)
                     when places.blocks().stream().anyMatch(this::hasStripes) ->
                     planned.byBlock().stream().flatMap(one -> cut(one).stream()).toList();
             default -> List.of(planned);
@@ -121,7 +121,7 @@ public final class BlockSelection {
     public long longestNanos(PlannedJob planned) {
         long longest = 0;
         for (PlannedJob one : planned.byBlock()) {
-            if (!(one.job().scope() instanceof Scope.StoredBlock block)
+            if (!(one.job().scope() instanceof JobScope.StoredBlock block)
                     || !isIndexed(block.meta())) {
                 return Long.MAX_VALUE;
             }
@@ -137,8 +137,9 @@ public final class BlockSelection {
         return isIndexed(meta) && !choices.get(meta).stripes.isEmpty();
     }
 
-    private List<PlannedJob> cut(PlannedJob planned, Task.OfTables<?> task, Scope.StoredBlock all) {
-        BlockChoice choice = choices.get(all.meta());
+    private List<PlannedJob> cut(
+            PlannedJob planned, Task.OfTables<?> task, JobScope.StoredBlock all) {
+        BlockScanDecision choice = choices.get(all.meta());
         List<PlannedJob> jobs = new ArrayList<>();
         int first = choice.rowGroups.nextSetBit(all.fromRowGroup());
         while (first >= 0 && first < all.toRowGroup()) {
@@ -149,7 +150,7 @@ public final class BlockSelection {
                     && choice.stripes.getOrDefault(end, Stripes.ALL).equals(stripes)) {
                 end++;
             }
-            Scope scope = new Scope.StoredBlock(all.meta(), first, end, stripes);
+            JobScope scope = new JobScope.StoredBlock(all.meta(), first, end, stripes);
             jobs.add(planned.with(new Job.Scan(planned.job().tenant(), task, scope)));
             first = choice.rowGroups.nextSetBit(end);
         }
@@ -163,8 +164,8 @@ public final class BlockSelection {
     public PlannedJob withTrueEnd(PlannedJob planned) {
         List<BlockMeta> blocks =
                 switch (planned.job().scope()) {
-                    case Scope.StoredBlock stored -> List.of(stored.meta());
-                    case Scope.Places places when places.recent().isEmpty() -> places.blocks();
+                    case JobScope.StoredBlock stored -> List.of(stored.meta());
+                    case JobScope.Places places when places.recent().isEmpty() -> places.blocks();
                     default -> List.of();
                 };
         long end = blocks.stream().mapToLong(this::endNanos).max().orElse(planned.endNanos());
@@ -172,18 +173,18 @@ public final class BlockSelection {
     }
 
     private long endNanos(BlockMeta meta) {
-        BlockChoice choice = choices.get(meta);
+        BlockScanDecision choice = choices.get(meta);
         return Math.min(meta.startsByNanos(), choice == null ? Long.MAX_VALUE : choice.endNanos);
     }
 
     /** What the indexes have done so far. */
-    public IndexUse use() {
+    public IndexUsageStats use() {
         Map<String, Integer> answered = new TreeMap<>();
         Map<String, Integer> scanned = new TreeMap<>();
         int blockIndexes = 0;
         int excluded = 0;
         int excludedRowGroups = 0;
-        for (BlockChoice choice : choices.values()) {
+        for (BlockScanDecision choice : choices.values()) {
             blockIndexes += choice.usedOwnIndex ? 1 : 0;
             if (choice.isScanned()) {
                 scanned.merge(choice.scanReason, 1, Integer::sum);
@@ -196,6 +197,7 @@ public final class BlockSelection {
                 excluded++;
             }
         }
-        return new IndexUse(dayFiles, blockIndexes, answered, excluded, excludedRowGroups, scanned);
+        return new IndexUsageStats(
+                dayFiles, blockIndexes, answered, excluded, excludedRowGroups, scanned);
     }
 }

@@ -17,14 +17,14 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
-import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.BlockChoice;
+import io.tempo.querier.job.BlockScanDecision;
 import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.QuerierAffinity;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TagNamesTask;
@@ -84,7 +84,7 @@ public final class BlockSelector {
                 stored.stream()
                         .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
                         .toList();
-        jobs.holdSelection((long) BlockChoice.BYTES * blocks.size());
+        jobs.holdSelection((long) BlockScanDecision.BYTES * blocks.size());
         return new BlockSelection(blocks, List.of(), task.usesIndex());
     }
 
@@ -124,7 +124,7 @@ public final class BlockSelector {
 
     private Predicate<BlockMeta> mayMatch(List<BlockMeta> blocks, IndexQuery.Match query)
             throws InterruptedException {
-        jobs.holdSelection((long) BlockChoice.BYTES * blocks.size());
+        jobs.holdSelection((long) BlockScanDecision.BYTES * blocks.size());
         BlockSelection selection = new BlockSelection(blocks, List.of(), true);
         narrow(selection, query);
         return selection::isScanned;
@@ -217,7 +217,7 @@ public final class BlockSelector {
                 (job, result) -> {
                     Answer.Selection answer = (Answer.Selection) result.answer();
                     answer.found().ifPresent(found);
-                    selection.narrow((Scope.Places) job.job().scope(), answer.choices());
+                    selection.narrow((JobScope.Places) job.job().scope(), answer.choices());
                     dayFiles[0] += answer.dayFiles();
                 });
         selection.endRound(dayFiles[0]);
@@ -232,17 +232,17 @@ public final class BlockSelector {
         List<RecentPart> local = selection.localParts(blocks);
         for (List<RecentPart> some : Lists.partition(local, LOCAL_INDEXES_AT_A_TIME)) {
             IndexTask<?> task = new IndexTask.Select(query, List.of());
-            planned.add(job(tenant, task, new Scope.Places(some, List.of())));
+            planned.add(job(tenant, task, new JobScope.Places(some, List.of())));
         }
         if (local.isEmpty()) {
-            for (FileBatches.Batch batch : batches(tenant, blocks, selection)) {
+            for (IndexFileBatches.Batch batch : batches(tenant, blocks, selection)) {
                 IndexTask<?> task = new IndexTask.Select(query, batch.files);
-                planned.add(job(tenant, task, new Scope.Places(List.of(), batch.blocks)));
+                planned.add(job(tenant, task, new JobScope.Places(List.of(), batch.blocks)));
             }
         }
     }
 
-    public static PlannedJob job(TenantId tenant, IndexTask<?> task, Scope.Places blocks) {
+    public static PlannedJob job(TenantId tenant, IndexTask<?> task, JobScope.Places blocks) {
         return PlannedJob.ofAnyTime(new Job.Index(tenant, task, blocks), SOURCE);
     }
 
@@ -256,10 +256,10 @@ public final class BlockSelector {
                 : indexes.catalog(tenant);
     }
 
-    private List<FileBatches.Batch> batches(
+    private List<IndexFileBatches.Batch> batches(
             TenantId tenant, List<BlockMeta> blocks, BlockSelection selection) {
         IndexCatalog catalog = catalog(tenant, blocks);
-        FileBatches batches = new FileBatches(jobs.preferredQueriers());
+        IndexFileBatches batches = new IndexFileBatches(jobs.preferredQueriers());
         // By identity, since the hash of an entry takes all its blocks.
         IdentityHashMap<IndexEntry, List<BlockMeta>> byDayFile = new IdentityHashMap<>();
         for (BlockMeta block : blocks) {
@@ -271,12 +271,12 @@ public final class BlockSelector {
             if (file.isPresent() && file.get().isDayFile()) {
                 byDayFile.computeIfAbsent(file.get(), _ -> new ArrayList<>()).add(block);
             } else if (file.isPresent() || IndexStore.isIndexedEarly(block)) {
-                batches.add(Affinity.of(block), file.stream().toList(), List.of(block));
+                batches.add(QuerierAffinity.of(block), file.stream().toList(), List.of(block));
             }
         }
         for (IndexEntry file : catalog.dayFiles()) {
             if (byDayFile.containsKey(file)) {
-                batches.add(Affinity.of(file), List.of(file), byDayFile.get(file));
+                batches.add(QuerierAffinity.of(file), List.of(file), byDayFile.get(file));
             }
         }
         return batches.all();

@@ -11,8 +11,8 @@ import java.util.function.LongToIntFunction;
 public interface IndexJobs {
 
     /**
-     * Returns which querier each {@link io.tempo.querier.job.Affinity} key prefers now. The numbers
-     * only tell the queriers apart.
+     * Returns which querier each {@link io.tempo.querier.job.QuerierAffinity} key prefers now. The
+     * numbers only tell the queriers apart.
      */
     LongToIntFunction preferredQueriers();
 

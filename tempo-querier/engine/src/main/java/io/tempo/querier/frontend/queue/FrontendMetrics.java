@@ -7,9 +7,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.noop.NoopGauge;
 import io.tempo.core.metrics.Histograms;
-import io.tempo.core.tasks.Outcomes;
+import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.context.QueryWorkStats;
 
 import java.time.Duration;
 import java.util.Locale;
@@ -24,7 +24,7 @@ public final class FrontendMetrics {
     private final AtomicInteger slots = new AtomicInteger();
     private final ConcurrentHashMap<String, AtomicInteger> queueLengths = new ConcurrentHashMap<>();
     private final Counter partialAnswers;
-    private final Outcomes outcomes;
+    private final OutcomeCounter outcomes;
     private final DistributionSummary retries;
     private final Counter jobSeconds;
 
@@ -35,7 +35,7 @@ public final class FrontendMetrics {
                 .register(registry);
         this.partialAnswers =
                 registry.counter("tempo_query_frontend_partial_answers_total");
-        this.outcomes = Outcomes.ofQueries(registry);
+        this.outcomes = OutcomeCounter.ofQueries(registry);
         this.jobSeconds =
                 registry.counter("tempo_query_frontend_job_seconds_total");
         this.retries =
@@ -45,7 +45,7 @@ public final class FrontendMetrics {
     }
 
     /** For the cluster status. */
-    public Outcomes outcomes() {
+    public OutcomeCounter outcomes() {
         return outcomes;
     }
 
@@ -87,7 +87,7 @@ public final class FrontendMetrics {
     }
 
     /** A query has ended. */
-    public void ended(QueryContext query, String result, boolean withinSlo, QueryWork work, int again) {
+    public void ended(QueryContext query, String result, boolean withinSlo, QueryWorkStats work, int again) {
         String tenant = query.tenantName();
         String op = query.operation().name().toLowerCase(Locale.ROOT);
         Counter.builder("tempo_query_frontend_queries_total")

@@ -2,11 +2,14 @@ package io.tempo.querier.frontend.queue;
 
 import static io.tempo.core.memory.QueryAccount.SHORT_NANOS;
 
-import io.tempo.core.peers.Rendezvous;
-import io.tempo.querier.job.Affinity;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+
+import io.tempo.core.peers.RendezvousHash;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.QuerierAffinity;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -18,20 +21,18 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
-import com.google.common.collect.HashMultiset;
-import com.google.common.collect.Multiset;
-
 /**
  * Brings jobs to queriers, as soon as there is a job and a querier with room for it. Tenants take
- * turns, however many queries and jobs each of them has ({@link QueryTurns}); a job goes to the querier that
- * it prefers ({@link Affinity}) if that has room, and otherwise to the least busy one. A job that is done again goes to another querier than before,
- * if there is one. A query's jobs are not put here: its {@link Source} is asked for the next one
- * when a querier has room, so that a query that has found enough, or has been given up, leaves
- * nothing behind.
+ * turns, however many queries and jobs each of them has ({@link FairQueryScheduler}); a job goes to
+ * the querier that it prefers ({@link QuerierAffinity}) if that has room, and otherwise to the
+ * least busy one. A job that is done again goes to another querier than before, if there is one. A
+ * query's jobs are not put here: its {@link Source} is asked for the next one when a querier has
+ * room, so that a query that has found enough, or has been given up, leaves nothing behind.
  *
  * <p>Slow jobs may take all of a querier's slots. For a query without a job under way, only the
- * jobs of the last half second count. So it gets an <em>extra</em> job there. If the query is short,
- * which only processor time can tell, the querier or the live-store interrupts the slow ones for it.
+ * jobs of the last half second count. So it gets an <em>extra</em> job there. If the query is
+ * short, which only processor time can tell, the querier or the live-store interrupts the slow ones
+ * for it.
  *
  * <p>There are no threads here: jobs are given by whoever brings a query, tells the outcome of a
  * job, or connects a querier. One of them at a time looks for the next job; whoever comes meanwhile
@@ -55,7 +56,7 @@ public final class JobQueue implements AutoCloseable {
     private final FrontendMetrics metrics;
     private final Multiset<String> outstanding = HashMultiset.create();
     private final Multiset<String> extraJobs = HashMultiset.create();
-    private final QueryTurns turns = new QueryTurns();
+    private final FairQueryScheduler turns = new FairQueryScheduler();
 
     /** The jobs under way that have not turned out to be slow, the oldest first. */
     private final SequencedSet<Given> recentJobs = new LinkedHashSet<>();
@@ -101,9 +102,13 @@ public final class JobQueue implements AutoCloseable {
             List<Connection> free,
             List<Connection> freeForScans,
             Set<Connection> overloaded,
-            QuerierKeys keys) {
+            QuerierHashSelector keys) {
 
-        Room(List<Connection> connected, List<Connection> free, List<Connection> freeForScans, Set<Connection> overloaded) {
+        Room(
+                List<Connection> connected,
+                List<Connection> free,
+                List<Connection> freeForScans,
+                Set<Connection> overloaded) {
             this(connected, free, freeForScans, overloaded, keysOf(connected));
         }
 
@@ -117,7 +122,9 @@ public final class JobQueue implements AutoCloseable {
 
         /** Whether a new job has no choice of queriers, or the one that it prefers can take it. */
         public boolean suits(boolean scan, OptionalLong affinity) {
-            return connected.size() < 2 || affinity.isEmpty() || preferred(scan, affinity).isPresent();
+            return connected.size() < 2
+                    || affinity.isEmpty()
+                    || preferred(scan, affinity).isPresent();
         }
 
         private Optional<Connection> preferred(boolean scan, OptionalLong affinity) {
@@ -151,9 +158,10 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param scan whether it is a {@linkplain Job#isScan scan}
      * @param tried queriers that have been given the job before; the one that gets it now is added
-     * @param affinity its {@link Affinity}
+     * @param affinity its {@link QuerierAffinity}
      */
-    public record Offer(Assignment job, boolean scan, Set<Connection> tried, OptionalLong affinity) {
+    public record Offer(
+            Assignment job, boolean scan, Set<Connection> tried, OptionalLong affinity) {
 
         public Offer(Assignment job, boolean scan, Set<Connection> tried) {
             this(job, scan, tried, OptionalLong.empty());
@@ -221,7 +229,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     private int waitingJobs() {
-        List<QueryTurns.Turn> queries;
+        List<FairQueryScheduler.Turn> queries;
         synchronized (this) {
             queries = turns.inOrder();
         }
@@ -246,7 +254,7 @@ public final class JobQueue implements AutoCloseable {
     /** A query that was let in. */
     public final class Admission implements AutoCloseable {
         private final String tenant;
-        private final QueryTurns.Usage usage = new QueryTurns.Usage();
+        private final FairQueryScheduler.Usage usage = new FairQueryScheduler.Usage();
 
         private Admission(String tenant) {
             this.tenant = tenant;
@@ -307,15 +315,15 @@ public final class JobQueue implements AutoCloseable {
     /** Queriers on one host have the same name, unless their ids are configured. */
     private long unusedKey(String name) {
         Set<Long> used = queriers.stream().map(querier -> querier.key).collect(Collectors.toSet());
-        long key = Rendezvous.key(name);
+        long key = RendezvousHash.key(name);
         for (int n = 2; used.contains(key); n++) {
-            key = Rendezvous.key(name + '#' + n);
+            key = RendezvousHash.key(name + '#' + n);
         }
         return key;
     }
 
-    private static QuerierKeys keysOf(List<Connection> some) {
-        return new QuerierKeys(some.stream().mapToLong(querier -> querier.key).toArray());
+    private static QuerierHashSelector keysOf(List<Connection> some) {
+        return new QuerierHashSelector(some.stream().mapToLong(querier -> querier.key).toArray());
     }
 
     /** The names of the queriers that take jobs. */
@@ -324,7 +332,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** The queriers that take jobs. */
-    public synchronized QuerierKeys querierKeys() {
+    public synchronized QuerierHashSelector querierKeys() {
         return keysOf(queriers.stream().filter(each -> each.slots > 0).toList());
     }
 
@@ -434,14 +442,14 @@ public final class JobQueue implements AutoCloseable {
     /** A job under way; its outcome makes room for another one. */
     private static final class Given implements Assignment {
         private final Assignment assignment;
-        private final QueryTurns.Turn turn;
+        private final FairQueryScheduler.Turn turn;
         private final Connection querier;
         private final boolean isScan;
         private final boolean isExtra;
         private final long began = System.nanoTime();
         private final AtomicBoolean ended = new AtomicBoolean();
 
-        Given(Offer offer, QueryTurns.Turn turn, Connection querier) {
+        Given(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
             this.assignment = offer.job();
             this.turn = turn;
             this.querier = querier;
@@ -519,7 +527,8 @@ public final class JobQueue implements AutoCloseable {
 
     private synchronized boolean forgetSlowJobs() {
         int before = recentJobs.size();
-        while (!recentJobs.isEmpty() && System.nanoTime() - recentJobs.getFirst().began >= SHORT_NANOS) {
+        while (!recentJobs.isEmpty()
+                && System.nanoTime() - recentJobs.getFirst().began >= SHORT_NANOS) {
             Given slow = recentJobs.removeFirst();
             slow.querier.recent.add(slow, -1);
         }
@@ -551,7 +560,10 @@ public final class JobQueue implements AutoCloseable {
      * @param withExtra the room of the queries in {@code entitled}
      */
     private record Round(
-            Room room, List<QueryTurns.Turn> turns, Room withExtra, Set<QueryTurns.Turn> entitled) {}
+            Room room,
+            List<FairQueryScheduler.Turn> turns,
+            Room withExtra,
+            Set<FairQueryScheduler.Turn> entitled) {}
 
     private synchronized Round beginToLook() {
         if (looking) {
@@ -578,15 +590,17 @@ public final class JobQueue implements AutoCloseable {
         boolean hasSlowJobs = queriers.stream().anyMatch(each -> each.busy > each.recent.jobs);
         Room withExtra = hasSlowJobs ? room(true) : room;
         boolean isFull = withExtra.free().isEmpty() && withExtra.freeForScans().isEmpty();
-        List<QueryTurns.Turn> order = isFull ? List.of() : turns.inOrder();
+        List<FairQueryScheduler.Turn> order = isFull ? List.of() : turns.inOrder();
         return new Round(
                 room,
                 order,
                 withExtra,
-                hasSlowJobs ? order.stream().filter(this::mayGetExtraJob).collect(Collectors.toSet()) : Set.of());
+                hasSlowJobs
+                        ? order.stream().filter(this::mayGetExtraJob).collect(Collectors.toSet())
+                        : Set.of());
     }
 
-    private boolean mayGetExtraJob(QueryTurns.Turn turn) {
+    private boolean mayGetExtraJob(FairQueryScheduler.Turn turn) {
         return turn.isIdle() && extraJobs.count(turn.tenant()) < MAX_EXTRA_JOBS_PER_TENANT;
     }
 
@@ -605,7 +619,8 @@ public final class JobQueue implements AutoCloseable {
                 byLoad.stream().filter(querier -> querier.hasRoom(false, mayBeExtra)).toList(),
                 byLoad.stream().filter(querier -> querier.hasRoom(true, mayBeExtra)).toList(),
                 byLoad.stream()
-                        .filter(querier -> querier.busy >= 2 * byLoad.getFirst().busy + OVERLOAD_JOBS)
+                        .filter(querier ->
+                                querier.busy >= 2 * byLoad.getFirst().busy + OVERLOAD_JOBS)
                         .collect(Collectors.toSet()));
     }
 
@@ -614,7 +629,7 @@ public final class JobQueue implements AutoCloseable {
      * room for it, unless its querier is leaving: then it gives the job back.
      */
     private Given find(Round round) {
-        for (QueryTurns.Turn turn : round.turns()) {
+        for (FairQueryScheduler.Turn turn : round.turns()) {
             Room room = round.entitled().contains(turn) ? round.withExtra() : round.room();
             Offer offer = turn.source().next(room);
             if (offer != null) {
@@ -626,7 +641,7 @@ public final class JobQueue implements AutoCloseable {
         return null;
     }
 
-    private synchronized Given take(Offer offer, QueryTurns.Turn turn, Connection querier) {
+    private synchronized Given take(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
         Given job = new Given(offer, turn, querier);
         turns.taken(turn);
         querier.busy++;

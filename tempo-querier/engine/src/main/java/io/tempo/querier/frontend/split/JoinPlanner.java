@@ -7,8 +7,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 
@@ -141,15 +141,17 @@ public final class JoinPlanner {
      * later if a block has a trace from a clock that is ahead.
      */
     public static PlannedJob jobOn(
-            BiFunction<TenantId, Scope.Shares, Job> job, List<SourceSlice> shares, Bounds times) {
+            BiFunction<TenantId, JobScope.Shares, Job> job,
+            List<SourceSlice> shares,
+            Bounds times) {
         long end =
                 shares.stream()
                         .flatMap(share -> share.source().block().stream())
                         .mapToLong(BlockMeta::latestStartNanos)
                         .reduce(times.max(), Math::max);
         return new PlannedJob(
-                job.apply(shares.getFirst().tenant(), new Scope.Shares(shares)),
-                Scope.Shares.NAME,
+                job.apply(shares.getFirst().tenant(), new JobScope.Shares(shares)),
+                JobScope.Shares.NAME,
                 times.min(),
                 end);
     }

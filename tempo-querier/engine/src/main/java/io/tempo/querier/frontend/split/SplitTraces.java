@@ -16,8 +16,8 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobScope;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
@@ -211,7 +211,7 @@ public final class SplitTraces {
             Set<SourceId> searched =
                     Set.copyOf(Lists.transform(sourcesOf(result.job), SourceSlice::id));
             add(
-                    ChainLookup.follow(
+                    FragmentChainLookup.follow(
                             context, edge, reachable.stream(), searched, range, task.usesIndex()));
         }
     }
@@ -306,10 +306,10 @@ public final class SplitTraces {
      */
     public Stream<PlannedJob> without(PlannedJob scan) {
         List<TraceIds> split = keysOf(scan).filter(found::containsKey).map(this::tracesOf).toList();
-        if (scan.job().scope() instanceof Scope.Places && !split.isEmpty()) {
+        if (scan.job().scope() instanceof JobScope.Places && !split.isEmpty()) {
             return scan.byBlock().stream().flatMap(this::without);
         }
-        boolean isRemote = scan.job().scope() instanceof Scope.Partitions;
+        boolean isRemote = scan.job().scope() instanceof JobScope.Partitions;
         Job.Scan job = (Job.Scan) scan.job();
         TraceSubset subset = new TraceSubset(TraceIds.union(split), isRemote);
         return Stream.of(scan.with(new Job.Scan(job.tenant(), job.task(), job.scope(), subset)));
@@ -317,7 +317,7 @@ public final class SplitTraces {
 
     private Stream<SourceId> keysOf(PlannedJob scan) {
         TenantId tenant = scan.job().tenant();
-        if (!(scan.job().scope() instanceof Scope.Partitions all)) {
+        if (!(scan.job().scope() instanceof JobScope.Partitions all)) {
             return scan.byBlock().stream().map(one -> one.slice().id());
         }
         // Partitions that have moved are several sources.
@@ -326,7 +326,7 @@ public final class SplitTraces {
                         pending.stream().flatMap(job -> sourcesOf(job).stream()))
                 .filter(share ->
                         share.tenant().equals(tenant)
-                                && share.source() instanceof Scope.Partitions some
+                                && share.source() instanceof JobScope.Partitions some
                                 && all.numbers().containsAll(some.numbers()))
                 .map(SourceSlice::id)
                 .distinct();

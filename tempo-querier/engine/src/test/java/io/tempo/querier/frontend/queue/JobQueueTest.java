@@ -8,7 +8,7 @@ import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.Querier;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.PartialResultListener;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.TestWorker;
 import io.tempo.querier.job.Job;
@@ -91,7 +91,7 @@ final class JobQueueTest {
                         return kit.frontend.search(
                                 FrontendKit.query(gone, Duration.ZERO),
                                 task,
-                                PartialAnswers.unwanted());
+                                PartialResultListener.unwanted());
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }

@@ -29,7 +29,7 @@ public final class KafkaClientSettings {
 
     /**
      * A consumer replaces a connection on which a request has been pending for this long. That is
-     * well within the shortest session. {@link RequestTimeout} raises it for slow links.
+     * well within the shortest session. {@link AdaptiveRequestTimeout} raises it for slow links.
      */
     private static final int CONSUMER_REQUEST_MILLIS = 10_000;
 

@@ -18,7 +18,7 @@ import java.util.Optional;
 public interface KafkaClients {
 
     /** Clients that connect to brokers. */
-    KafkaClients REAL = new RenewingClients(direct(), System::currentTimeMillis);
+    KafkaClients REAL = new SelfRecreatingClients(direct(), System::currentTimeMillis);
 
     private static KafkaClients direct() {
         return new KafkaClients() {
@@ -43,8 +43,8 @@ public interface KafkaClients {
             }
 
             @Override
-            public Optional<LeaderCheck> leaderCheck(Map<String, Object> settings) {
-                return Optional.of(new LeaderCheck(settings));
+            public Optional<StaleLeaderCheck> leaderCheck(Map<String, Object> settings) {
+                return Optional.of(new StaleLeaderCheck(settings));
             }
         };
     }
@@ -56,7 +56,7 @@ public interface KafkaClients {
     Admin admin(Map<String, Object> settings);
 
     /** A check of leaders, which the caller closes; empty for a log whose leaders are never stale. */
-    default Optional<LeaderCheck> leaderCheck(Map<String, Object> settings) {
+    default Optional<StaleLeaderCheck> leaderCheck(Map<String, Object> settings) {
         return Optional.empty();
     }
 

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +18,7 @@ import java.util.List;
 public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
 
     /**
-     * Five minutes of the hour (a {@link TimeGrid#SLICE}) are left out as abnormal if their share
+     * Five minutes of the hour (a {@link StepGrid#SLICE}) are left out as abnormal if their share
      * of failed or slow requests is this many times the median share of all slices.
      */
     private static final double OUTLIER_FACTOR = 3;
@@ -38,16 +38,16 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
     public static final double DISTORTING_SHARE = 0.25;
 
     public static Baseline before(int end, Signal.Limits limits) {
-        RequestSums all = limits.all(end - TimeGrid.USUAL, end);
-        RequestSums bad = limits.bad(end - TimeGrid.USUAL, end);
+        RequestSums all = limits.all(end - StepGrid.USUAL, end);
+        RequestSums bad = limits.bad(end - StepGrid.USUAL, end);
         if (bad.stored() < OUTLIER_REQUESTS) {
             return new Baseline(limits, end, all, bad);
         }
         List<Baseline> slices = new ArrayList<>();
-        for (int to = end; to > end - TimeGrid.USUAL; to -= TimeGrid.SLICE) {
-            RequestSums ofSlice = limits.all(to - TimeGrid.SLICE, to);
+        for (int to = end; to > end - StepGrid.USUAL; to -= StepGrid.SLICE) {
+            RequestSums ofSlice = limits.all(to - StepGrid.SLICE, to);
             if (ofSlice.stored() > 0) {
-                slices.add(new Baseline(limits, to, ofSlice, limits.bad(to - TimeGrid.SLICE, to)));
+                slices.add(new Baseline(limits, to, ofSlice, limits.bad(to - StepGrid.SLICE, to)));
             }
         }
         slices.sort(Comparator.comparingDouble(Baseline::share));
@@ -68,7 +68,7 @@ public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSu
     }
 
     private boolean exceeds(Baseline lower) {
-        return new Occurrences(
+        return new ErrorFrequencies(
                         bad.requests(),
                         all.requests(),
                         lower.bad.requests(),

@@ -4,7 +4,7 @@ import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.Graphs;
 import com.google.common.graph.MutableGraph;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 
 import java.util.Collections;
 import java.util.HashMap;
@@ -39,20 +39,20 @@ public final class CallGraph {
      * time series name. Who calls whom changes too rarely to track over time.
      */
     public CallGraph(SeriesSet series) {
-        for (SeriesKey key : series.ofAllRoutes().keySet()) {
+        for (RouteSeriesKey key : series.ofAllRoutes().keySet()) {
             calls.addNode(service(key.service()));
             // Several services may answer at one address, such as a proxy's. The callee is then
             // unknown.
-            if (key.kind() == SeriesKey.Kind.NETWORK && !key.peer().isEmpty()) {
+            if (key.kind() == RouteSeriesKey.Kind.NETWORK && !key.peer().isEmpty()) {
                 callees.merge(
                         List.of(key.service(), key.peer()),
                         key.otherService(),
                         (a, b) -> a.equals(b) ? a : "");
             }
         }
-        for (SeriesKey key : series.ofAllRoutes().keySet()) {
+        for (RouteSeriesKey key : series.ofAllRoutes().keySet()) {
             Node own = service(key.service());
-            if (key.kind() == SeriesKey.Kind.QUEUE) {
+            if (key.kind() == RouteSeriesKey.Kind.QUEUE) {
                 calls.putEdge(service(key.otherService()), own);
             } else if (!key.otherService().isEmpty()) {
                 calls.putEdge(own, service(key.otherService()));
@@ -70,9 +70,9 @@ public final class CallGraph {
      * Returns the likely culprit if a time series shows errors or delays: the service or dependency
      * whose calls it measures, or else the service that it belongs to.
      */
-    public Node suspectOf(SeriesKey key) {
-        if (key.kind() == SeriesKey.Kind.NETWORK
-                || (key.kind() == SeriesKey.Kind.CALLS && !key.otherService().isEmpty())) {
+    public Node suspectOf(RouteSeriesKey key) {
+        if (key.kind() == RouteSeriesKey.Kind.NETWORK
+                || (key.kind() == RouteSeriesKey.Kind.CALLS && !key.otherService().isEmpty())) {
             return service(key.otherService());
         }
         if (key.peer().isEmpty()) {

@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.incident.series;
 import com.google.common.collect.ImmutableMap;
 
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class DelaySignal implements Signal {
     /** No request in a lower duration bucket counts as slow, whatever the factor and the median. */
     public static final int LEAST_SLOW_BUCKET = bucketOf(FACTORS.getLast(), 0);
 
-    private final Map<SeriesKey, TimeSeries> series;
+    private final Map<RouteSeriesKey, TimeSeries> series;
     private final int factor;
 
     /** For each time step, the highest duration bucket that has a request. */
@@ -52,7 +52,10 @@ public final class DelaySignal implements Signal {
     private final int leastBucket;
 
     private DelaySignal(
-            Map<SeriesKey, TimeSeries> series, int factor, byte[] highest, double[] storedBefore) {
+            Map<RouteSeriesKey, TimeSeries> series,
+            int factor,
+            byte[] highest,
+            double[] storedBefore) {
         this.storedBefore = storedBefore;
         this.series = series;
         this.factor = factor;
@@ -64,7 +67,7 @@ public final class DelaySignal implements Signal {
      * Returns one signal over the given time series for each threshold for "slow" in {@link
      * #FACTORS}, the highest first.
      */
-    public static List<Signal> of(Map<SeriesKey, TimeSeries> series, TimeGrid grid) {
+    public static List<Signal> of(Map<RouteSeriesKey, TimeSeries> series, StepGrid grid) {
         byte[] highest = new byte[grid.steps()];
         double[] storedBefore = new double[grid.steps() + 1];
         for (TimeSeries one : series.values()) {
@@ -103,8 +106,8 @@ public final class DelaySignal implements Signal {
     public Limits limitsAt(int step) {
         List<Judged> judged = new ArrayList<>();
         series.forEach((key, one) -> {
-            if (one.stored(step - TimeGrid.USUAL, step) >= LEAST_REQUESTS) {
-                RequestSums middle = one.median(step - TimeGrid.USUAL, step);
+            if (one.stored(step - StepGrid.USUAL, step) >= LEAST_REQUESTS) {
+                RequestSums middle = one.median(step - StepGrid.USUAL, step);
                 double median = key.kind().sizeOf(middle.meanCalls(), 1000 * middle.meanMillis());
                 judged.add(new Judged(key, one, bucketOf(factor, median)));
             }
@@ -128,7 +131,7 @@ public final class DelaySignal implements Signal {
     }
 
     /** One time series, with the lowest duration bucket whose requests count as slow. */
-    private record Judged(SeriesKey key, TimeSeries series, int bucket) implements Limits {
+    private record Judged(RouteSeriesKey key, TimeSeries series, int bucket) implements Limits {
         @Override
         public RequestSums all(int from, int to) {
             return series.between(from, to);
@@ -140,7 +143,7 @@ public final class DelaySignal implements Signal {
         }
 
         @Override
-        public Map<SeriesKey, Integer> buckets() {
+        public Map<RouteSeriesKey, Integer> buckets() {
             return Map.of(key, bucket);
         }
     }
@@ -181,7 +184,7 @@ public final class DelaySignal implements Signal {
         }
 
         @Override
-        public Map<SeriesKey, Integer> buckets() {
+        public Map<RouteSeriesKey, Integer> buckets() {
             return judged.stream()
                     .collect(ImmutableMap.toImmutableMap(Judged::key, Judged::bucket));
         }

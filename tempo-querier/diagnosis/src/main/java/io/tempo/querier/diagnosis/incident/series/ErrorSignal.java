@@ -2,15 +2,14 @@ package io.tempo.querier.diagnosis.incident.series;
 
 import com.google.common.collect.Maps;
 
-import io.tempo.core.config.Limits;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.core.facts.RouteSeriesKey;
+import io.tempo.querier.diagnosis.statistics.ErrorFrequencies;
 
 import java.util.List;
 import java.util.Map;
 
 /** A {@link Signal} for finding bursts of errors: a request counts as "bad" if it has the error. */
-public record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
+public record ErrorSignal(List<RouteSeriesKey> keys, TimeSeries errors, TimeSeries requests)
         implements Signal, Signal.Limits {
 
     @Override
@@ -50,15 +49,15 @@ public record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries re
     }
 
     @Override
-    public Map<SeriesKey, Integer> buckets() {
+    public Map<RouteSeriesKey, Integer> buckets() {
         return Maps.toMap(keys, _ -> 0);
     }
 
     /** Compares the errors of a period with the hour that ends before {@code baselineEnd}. */
-    public Occurrences occurrences(int baselineEnd, Period period) {
-        Share now = Share.of(this, period.from(), period.to());
+    public ErrorFrequencies occurrences(int baselineEnd, AnomalyPeriod period) {
+        BadRequestRate now = BadRequestRate.of(this, period.from(), period.to());
         Baseline usual = Baseline.before(baselineEnd, this);
-        return new Occurrences(
+        return new ErrorFrequencies(
                 now.bad().requests(),
                 now.all().requests(),
                 usual.bad().requests(),

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet.Term;
 
 import java.util.HashMap;
@@ -25,8 +25,8 @@ final class RareOperations {
     RareOperations(List<Term> all) {
         Map<List<String>, Map<Long, Long>> requestsByHour = new HashMap<>();
         for (Term term : all) {
-            SeriesKey key = term.key();
-            if (key.kind() == SeriesKey.Kind.REQUESTS && !key.operation().isEmpty()) {
+            RouteSeriesKey key = term.key();
+            if (key.kind() == RouteSeriesKey.Kind.REQUESTS && !key.operation().isEmpty()) {
                 endpoints.merge(nameOf(key), key.operation(), RareOperations::first);
                 Map<Long, Long> hours =
                         requestsByHour.computeIfAbsent(nameOf(key), _ -> new HashMap<>());
@@ -50,12 +50,12 @@ final class RareOperations {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
-    private static List<String> nameOf(SeriesKey key) {
+    private static List<String> nameOf(RouteSeriesKey key) {
         return List.of(key.service(), key.route());
     }
 
     /** Returns the key under which a series is judged, without its deployment and weight. */
-    SeriesKey pooled(SeriesKey key) {
+    RouteSeriesKey pooled(RouteSeriesKey key) {
         String endpoint =
                 endpoints.isEmpty() || !key.kind().hasBuckets() ? null : endpoints.get(nameOf(key));
         return endpoint == null ? key.pooled() : key.in(endpoint);

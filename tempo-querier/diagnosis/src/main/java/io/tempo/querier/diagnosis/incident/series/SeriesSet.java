@@ -7,8 +7,8 @@ import com.google.common.collect.Multimaps;
 
 import io.tempo.core.facts.Deployment;
 import io.tempo.core.facts.RouteSeries;
-import io.tempo.core.facts.SeriesKey;
-import io.tempo.core.facts.SeriesList;
+import io.tempo.core.facts.RouteSeriesAccumulator;
+import io.tempo.core.facts.RouteSeriesKey;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,26 +29,27 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * All time series of routes within a {@link TimeGrid}, with methods to look them up and add them
+ * All time series of routes within a {@link StepGrid}, with methods to look them up and add them
  * up. Not thread-safe.
  */
 public final class SeriesSet {
 
-    private final TimeGrid grid;
+    private final StepGrid grid;
 
     /**
      * The time series as blocks have stored them. Series that differ only in the service's version
      * and environment, or in their sampling weight, are listed under one key. The keys are sorted,
      * so that the order does not depend on how the traces are stored.
      */
-    private final Map<SeriesKey, List<Term>> terms;
+    private final Map<RouteSeriesKey, List<Term>> terms;
 
-    private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
-    private final Map<String, List<SeriesKey>> byService;
-    private final Map<String, ListMultimap<String, SeriesKey>> byServiceAndRoute = new HashMap<>();
+    private final Map<RouteSeriesKey, List<RouteSeriesKey>> ofAllRoutes;
+    private final Map<String, List<RouteSeriesKey>> byService;
+    private final Map<String, ListMultimap<String, RouteSeriesKey>> byServiceAndRoute =
+            new HashMap<>();
     private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
     private final Map<String, SeriesSet> environments = new HashMap<>();
-    private final Streams streams;
+    private final StreamingRoutes streams;
 
     /** For a service and a GraphQL operation, the route that serves the operation. */
     private final Map<List<String>, String> endpoints = new HashMap<>();
@@ -67,11 +68,12 @@ public final class SeriesSet {
      *
      * @param cells visits its counts, whose steps last {@code stepSeconds}
      */
-    public record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {
+    public record Term(
+            RouteSeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {
         private Term ofAnyLifetime() {
-            return key.lifetime() == SeriesKey.Lifetime.SHORT
+            return key.lifetime() == RouteSeriesKey.Lifetime.SHORT
                     ? this
-                    : new Term(key.withLifetime(SeriesKey.Lifetime.SHORT), stepSeconds, cells);
+                    : new Term(key.withLifetime(RouteSeriesKey.Lifetime.SHORT), stepSeconds, cells);
         }
 
         private int highestBucket() {
@@ -82,21 +84,21 @@ public final class SeriesSet {
     }
 
     /**
-     * Indexes time series by their keys. The regular ends of {@link Streams} are left out.
+     * Indexes time series by their keys. The regular ends of {@link StreamingRoutes} are left out.
      *
      * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
      *     currently take, and throws if the query may not use that much memory
      */
-    public static SeriesSet of(TimeGrid grid, Stream<Term> terms, LongConsumer memory) {
+    public static SeriesSet of(StepGrid grid, Stream<Term> terms, LongConsumer memory) {
         List<Term> all = terms.toList();
-        Streams streams = new Streams(grid, all);
+        StreamingRoutes streams = new StreamingRoutes(grid, all);
         return new SeriesSet(grid, indexed(all, streams), streams, memory, null, null);
     }
 
     private SeriesSet(
-            TimeGrid grid,
-            Map<SeriesKey, List<Term>> terms,
-            Streams streams,
+            StepGrid grid,
+            Map<RouteSeriesKey, List<Term>> terms,
+            StreamingRoutes streams,
             LongConsumer memory,
             SeriesSet whole,
             String environment) {
@@ -106,10 +108,10 @@ public final class SeriesSet {
         this.memory = memory;
         this.whole = whole;
         this.environment = environment;
-        ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::ofAllRoutes));
-        byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
-        for (SeriesKey key : terms.keySet()) {
-            if (key.kind() == SeriesKey.Kind.REQUESTS && !key.operation().isEmpty()) {
+        ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), RouteSeriesKey::ofAllRoutes));
+        byService = Multimaps.asMap(Multimaps.index(terms.keySet(), RouteSeriesKey::service));
+        for (RouteSeriesKey key : terms.keySet()) {
+            if (key.kind() == RouteSeriesKey.Kind.REQUESTS && !key.operation().isEmpty()) {
                 endpoints.putIfAbsent(List.of(key.service(), key.route()), key.operation());
             }
         }
@@ -125,7 +127,7 @@ public final class SeriesSet {
         return new SeriesSet(grid, terms, streams, memory, null, null);
     }
 
-    public static Stream<Term> termsOf(SeriesList list) {
+    public static Stream<Term> termsOf(RouteSeriesAccumulator list) {
         return list.terms().stream().flatMap(SeriesSet::termsOf);
     }
 
@@ -138,15 +140,16 @@ public final class SeriesSet {
                                 visitor -> series.forEach(number, visitor)));
     }
 
-    private static Map<SeriesKey, List<Term>> indexed(List<Term> all, Streams streams) {
+    private static Map<RouteSeriesKey, List<Term>> indexed(
+            List<Term> all, StreamingRoutes streams) {
         RareOperations rare = new RareOperations(all);
-        Map<SeriesKey, List<Term>> found =
+        Map<RouteSeriesKey, List<Term>> found =
                 all.stream()
                         .filter(term -> !streams.isRegularEnd(term.key))
                         .map(Term::ofAnyLifetime)
                         .collect(Collectors.groupingBy(term -> rare.pooled(term.key)));
-        Map<SeriesKey, List<Term>> sorted = new LinkedHashMap<>();
-        new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
+        Map<RouteSeriesKey, List<Term>> sorted = new LinkedHashMap<>();
+        new TreeMap<>(Maps.uniqueIndex(found.keySet(), RouteSeriesKey::text))
                 .values()
                 .forEach(key -> sorted.put(key, found.get(key)));
         return sorted;
@@ -162,7 +165,7 @@ public final class SeriesSet {
         return isShared ? environmentsOf(keys()).stream().map(this::in).toList() : List.of(this);
     }
 
-    private Set<String> environmentsOf(Collection<SeriesKey> keys) {
+    private Set<String> environmentsOf(Collection<RouteSeriesKey> keys) {
         return termsOf(keys)
                 .map(term -> term.key.deployment().environment())
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -177,7 +180,7 @@ public final class SeriesSet {
         return environments.computeIfAbsent(
                 name,
                 _ -> {
-                    Map<SeriesKey, List<Term>> own = new LinkedHashMap<>();
+                    Map<RouteSeriesKey, List<Term>> own = new LinkedHashMap<>();
                     terms.forEach((key, all) -> {
                         for (Term term : all) {
                             if (term.key.deployment().environment().equals(name)) {
@@ -205,7 +208,7 @@ public final class SeriesSet {
         return graph;
     }
 
-    public TimeGrid grid() {
+    public StepGrid grid() {
         return grid;
     }
 
@@ -213,7 +216,7 @@ public final class SeriesSet {
      * Returns the keys of all time series. One key covers all versions and environments of its
      * service, and all sampling weights.
      */
-    public Set<SeriesKey> keys() {
+    public Set<RouteSeriesKey> keys() {
         return terms.keySet();
     }
 
@@ -221,12 +224,12 @@ public final class SeriesSet {
      * Groups the keys of the time series that measure the same thing in different routes, such as a
      * service's time in one database. The key of each group has "" as its route.
      */
-    public Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
+    public Map<RouteSeriesKey, List<RouteSeriesKey>> ofAllRoutes() {
         return ofAllRoutes;
     }
 
     /** Returns whether a series belongs to a stream, whose time says nothing about its speed. */
-    public boolean isStream(SeriesKey key) {
+    public boolean isStream(RouteSeriesKey key) {
         return streams.isStream(key);
     }
 
@@ -234,7 +237,7 @@ public final class SeriesSet {
      * Returns the route, such as {@code POST /graphql}, that serves the GraphQL operation of a
      * series; for other series, their own route.
      */
-    public String endpointOf(SeriesKey key) {
+    public String endpointOf(RouteSeriesKey key) {
         return endpoints.isEmpty()
                 ? key.route()
                 : endpoints.getOrDefault(List.of(key.service(), key.route()), key.route());
@@ -244,7 +247,7 @@ public final class SeriesSet {
      * Returns whether a series counts requests to a route, where "" stands for all routes. Those of
      * a GraphQL operation also belong to the route that serves it.
      */
-    public boolean isInRoute(SeriesKey key, String route) {
+    public boolean isInRoute(RouteSeriesKey key, String route) {
         return route.isEmpty() || key.route().equals(route) || endpointOf(key).equals(route);
     }
 
@@ -252,7 +255,7 @@ public final class SeriesSet {
         return byService.keySet();
     }
 
-    public List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
+    public List<RouteSeriesKey> keysOf(String service, Predicate<RouteSeriesKey> test) {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
     }
 
@@ -260,7 +263,8 @@ public final class SeriesSet {
      * As {@link #keysOf(String, Predicate)}, among those that are {@linkplain #isInRoute in a
      * route}.
      */
-    public List<SeriesKey> keysOf(String service, String route, Predicate<SeriesKey> test) {
+    public List<RouteSeriesKey> keysOf(
+            String service, String route, Predicate<RouteSeriesKey> test) {
         return route.isEmpty()
                 ? keysOf(service, test)
                 : byServiceAndRoute.computeIfAbsent(service, this::byRoute).get(route).stream()
@@ -268,9 +272,9 @@ public final class SeriesSet {
                         .toList();
     }
 
-    private ListMultimap<String, SeriesKey> byRoute(String service) {
-        ListMultimap<String, SeriesKey> routes = ArrayListMultimap.create();
-        for (SeriesKey key : keysOf(service, _ -> true)) {
+    private ListMultimap<String, RouteSeriesKey> byRoute(String service) {
+        ListMultimap<String, RouteSeriesKey> routes = ArrayListMultimap.create();
+        for (RouteSeriesKey key : keysOf(service, _ -> true)) {
             routes.put(key.route(), key);
             if (!endpointOf(key).equals(key.route())) {
                 routes.put(endpointOf(key), key);
@@ -279,12 +283,12 @@ public final class SeriesSet {
         return routes;
     }
 
-    public TimeSeries of(SeriesKey key) {
+    public TimeSeries of(RouteSeriesKey key) {
         return sum(List.of(key));
     }
 
     /** Adds up the time series with the given {@link #keys}, over all versions and environments. */
-    public TimeSeries sum(Collection<SeriesKey> keys) {
+    public TimeSeries sum(Collection<RouteSeriesKey> keys) {
         return sum(keys, _ -> true);
     }
 
@@ -292,9 +296,9 @@ public final class SeriesSet {
      * Adds up the time series with the given {@link #keys}, over the versions and environments that
      * pass a test.
      */
-    public TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
+    public TimeSeries sum(Collection<RouteSeriesKey> keys, Predicate<Deployment> test) {
         TimeSeries.Builder sum = new TimeSeries.Builder(grid.steps());
-        for (SeriesKey key : keys) {
+        for (RouteSeriesKey key : keys) {
             for (Term term : terms.getOrDefault(key, List.of())) {
                 if (test.test(term.key.deployment())) {
                     add(term, 0, sum);
@@ -308,11 +312,11 @@ public final class SeriesSet {
      * Returns whether a series with one of the given {@link #keys} has a request in a duration
      * bucket or a higher one, even outside the grid. This is much cheaper than their {@link #sum}.
      */
-    public boolean reaches(Collection<SeriesKey> keys, int bucket) {
+    public boolean reaches(Collection<RouteSeriesKey> keys, int bucket) {
         return termsOf(keys).anyMatch(term -> term.highestBucket() >= bucket);
     }
 
-    private Stream<Term> termsOf(Collection<SeriesKey> keys) {
+    private Stream<Term> termsOf(Collection<RouteSeriesKey> keys) {
         return keys.stream().flatMap(key -> terms.getOrDefault(key, List.of()).stream());
     }
 
@@ -320,8 +324,8 @@ public final class SeriesSet {
      * Adds up time series whose duration buckets are shifted, so that the given bucket of each
      * becomes the bucket {@code aligned}.
      */
-    public TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
-        Map<SeriesKey, Integer> stored = byStoredKey(buckets);
+    public TimeSeries sumAligned(Map<RouteSeriesKey, Integer> buckets, int aligned) {
+        Map<RouteSeriesKey, Integer> stored = byStoredKey(buckets);
         TimeSeries.Builder sum = new TimeSeries.Builder(grid.steps());
         termsOf(buckets.keySet())
                 .forEach(term -> add(term, aligned - stored.get(term.key.pooled()), sum));
@@ -332,8 +336,8 @@ public final class SeriesSet {
      * Returns the given buckets under the keys that blocks have for their series. These differ for
      * {@link RareOperations}.
      */
-    public Map<SeriesKey, Integer> byStoredKey(Map<SeriesKey, Integer> buckets) {
-        Map<SeriesKey, Integer> stored = new HashMap<>(buckets);
+    public Map<RouteSeriesKey, Integer> byStoredKey(Map<RouteSeriesKey, Integer> buckets) {
+        Map<RouteSeriesKey, Integer> stored = new HashMap<>(buckets);
         buckets.forEach((key, bucket) ->
                 termsOf(List.of(key)).forEach(term -> stored.put(term.key.pooled(), bucket)));
         return stored;
@@ -354,7 +358,7 @@ public final class SeriesSet {
      * Returns the combinations of environment and version that occur in the time series with the
      * given keys, in sorted order.
      */
-    public List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
+    public List<Deployment> deploymentsOf(Collection<RouteSeriesKey> keys) {
         return termsOf(keys)
                 .map(term -> term.key().deployment())
                 .distinct()
@@ -368,7 +372,7 @@ public final class SeriesSet {
      * Returns the requests to the route of a key, or to all routes of its service if its route is
      * "". They are those of probes or of users, as the key's are. The result is cached.
      */
-    public TimeSeries requestsTo(SeriesKey subject) {
+    public TimeSeries requestsTo(RouteSeriesKey subject) {
         String service = subject.service();
         String route = subject.route();
         return traffic.computeIfAbsent(
@@ -390,7 +394,7 @@ public final class SeriesSet {
                 _ -> keptSum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
     }
 
-    private TimeSeries keptSum(Collection<SeriesKey> keys) {
+    private TimeSeries keptSum(Collection<RouteSeriesKey> keys) {
         TimeSeries sum = sum(keys);
         trafficBytes += sum.memoryBytes();
         hold(0);

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 
 import java.util.List;
 import java.util.Map;
@@ -53,7 +53,7 @@ public interface Signal {
          * Returns, for each time series that has a threshold, the lowest duration bucket that
          * counts as slow; 0 for a series of errors.
          */
-        Map<SeriesKey, Integer> buckets();
+        Map<RouteSeriesKey, Integer> buckets();
 
         /** Returns the limits of each route, if these are the sum of several. */
         default List<Limits> routes() {

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.incident.series;
 
-import io.tempo.core.facts.SeriesKey;
+import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.querier.facts.plan.ReadBudget;
 
 import java.util.ArrayList;
@@ -17,20 +17,20 @@ import java.util.Set;
  */
 public final class SlowestSeries {
 
-    private record Ranked(SeriesKey key, double addedMillis, int steps) {}
+    private record Ranked(RouteSeriesKey key, double addedMillis, int steps) {}
 
     private SlowestSeries() {}
 
     /** Returns the series of durations that are not to be searched; none if all can be. */
-    public static Set<SeriesKey> beyondLimit(SeriesSet series) {
+    public static Set<RouteSeriesKey> beyondLimit(SeriesSet series) {
         List<Ranked> ranked = new ArrayList<>();
-        for (SeriesKey key : series.keys()) {
+        for (RouteSeriesKey key : series.keys()) {
             if (key.kind().hasBuckets()) {
                 ranked.add(rank(key, series.of(key), series.grid().steps()));
             }
         }
         ranked.sort(Comparator.comparingDouble(Ranked::addedMillis).reversed());
-        Set<SeriesKey> skipped = new HashSet<>();
+        Set<RouteSeriesKey> skipped = new HashSet<>();
         long steps = 0;
         for (Ranked one : ranked) {
             steps += one.steps;
@@ -41,7 +41,7 @@ public final class SlowestSeries {
         return skipped;
     }
 
-    private static Ranked rank(SeriesKey key, TimeSeries times, int steps) {
+    private static Ranked rank(RouteSeriesKey key, TimeSeries times, int steps) {
         double meanMillis = times.between(0, steps).meanMillis();
         double added = 0;
         int withRequests = 0;

@@ -10,7 +10,7 @@ import java.util.BitSet;
 public final class StepCounts {
 
     /** The hour before the first step, and the step before it, have negative numbers. */
-    private static final int STEPS_BEFORE = TimeGrid.USUAL + 1;
+    private static final int STEPS_BEFORE = StepGrid.USUAL + 1;
 
     /** The steps that have been counted with {@link #countedWith}. */
     private final BitSet counted = new BitSet();

@@ -1,0 +1,31 @@
+package io.tempo.app.blocks;
+
+import io.tempo.core.block.BlockVersion;
+
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+import java.util.Arrays;
+import java.util.stream.Collectors;
+
+/** Reads the version of blocks that are to be written. */
+final class BlockVersionConverter implements ITypeConverter<BlockVersion> {
+
+    @Override
+    public BlockVersion convert(String value) {
+        for (BlockVersion version : BlockVersion.values()) {
+            if (version.isWritable() && version.format().equalsIgnoreCase(value.strip())) {
+                return version;
+            }
+        }
+        throw new TypeConversionException(
+                "expected "
+                        + Arrays.stream(BlockVersion.values())
+                                .filter(BlockVersion::isWritable)
+                                .map(BlockVersion::format)
+                                .collect(Collectors.joining(" or "))
+                        + ", found '"
+                        + value
+                        + "'");
+    }
+}

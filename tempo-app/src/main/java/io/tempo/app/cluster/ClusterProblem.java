@@ -1,0 +1,22 @@
+package io.tempo.app.cluster;
+
+import java.util.List;
+
+/**
+ * One cause of trouble. The texts are whole sentences.
+ *
+ * @param kind a stable name for programs
+ * @param components the targets at fault, or {@code kafka} or {@code storage}
+ * @param effect what users notice
+ */
+record ClusterProblem(
+        String kind, List<String> components, String cause, String effect, String nextStep) {
+
+    /** A duration for such a sentence. */
+    static String time(long seconds) {
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        return seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
+    }
+}

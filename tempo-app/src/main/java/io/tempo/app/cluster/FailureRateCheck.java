@@ -1,0 +1,129 @@
+package io.tempo.app.cluster;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.app.clusterpb.Symptom.Kind;
+import io.tempo.core.tasks.OutcomeCounter;
+import io.tempo.core.tasks.OutcomeCounter.Counts;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Judges the queries, the pushes and the background work of a process by their {@link
+ * OutcomeCounter}. Failures count only once they have gone on for about a minute, so a restart, a
+ * stray request or a failure that the next attempt heals is not a symptom. Times are uptimes. Not
+ * thread-safe.
+ */
+final class FailureRateCheck {
+
+    /** Under a minute, so that work which runs each minute is reported at its second failure. */
+    private static final Duration LASTING = Duration.ofSeconds(50);
+
+    /** Failed requests that are further apart are unrelated, even without a success in between. */
+    private static final Duration UNRELATED = Duration.ofMinutes(5);
+
+    private static final double FAILED_QUERIES = 0.05;
+
+    /** High, because a misconfigured sender among working ones is not the cluster's problem. */
+    private static final double REFUSED_PUSHES = 0.5;
+
+    /** Alerts affect no spans, and have their own status page. */
+    private static final Set<String> IGNORED_TASKS = Set.of("incident-alerts", "incident-search");
+
+    private final MeterRegistry process;
+    private final Map<OutcomeCounter, Streak> streaks = new HashMap<>();
+
+    /** The counts of requests at one moment. */
+    record Requests(Counts queries, Counts pushes) {}
+
+    /** Failures without a recovery in between. */
+    private static final class Streak {
+        final Duration first;
+        Duration last;
+        Counts counts;
+
+        Streak(Counts counts, Duration now) {
+            this.counts = counts;
+            first = now;
+            last = now;
+        }
+
+        boolean lasts(Counts current, Duration now) {
+            if (current.failed() > counts.failed()) {
+                last = now;
+            }
+            counts = current;
+            return last.minus(first).compareTo(LASTING) >= 0;
+        }
+    }
+
+    FailureRateCheck(MeterRegistry process) {
+        this.process = process;
+    }
+
+    Requests requests() {
+        return new Requests(
+                OutcomeCounter.ofQueries(process).counts(),
+                OutcomeCounter.ofPushes(process).counts());
+    }
+
+    /** Forgets the failures so far, since an outage explains them. */
+    void reset() {
+        streaks.clear();
+    }
+
+    /**
+     * Adds symptoms of kinds that {@code found} does not have yet.
+     *
+     * @param old the counts a minute ago
+     */
+    void check(Requests old, Duration now, Map<Kind, String> found) {
+        OutcomeCounter queries = OutcomeCounter.ofQueries(process);
+        OutcomeCounter pushes = OutcomeCounter.ofPushes(process);
+        share(queries, old.queries, FAILED_QUERIES, now)
+                .ifPresent(text -> found.put(Kind.FAILING_QUERIES, text));
+        share(pushes, old.pushes, REFUSED_PUSHES, now)
+                .ifPresent(text -> found.putIfAbsent(Kind.REFUSED_SPANS, text));
+
+        List<OutcomeCounter> tasks = OutcomeCounter.failingTasks(process);
+        streaks.keySet().removeIf(one -> one != queries && one != pushes && !tasks.contains(one));
+        List<String> reasons = new ArrayList<>();
+        for (OutcomeCounter task : tasks) {
+            Counts counts = task.counts();
+            Streak streak = streaks.get(task);
+            if (streak == null || counts.succeeded() > streak.counts.succeeded()) {
+                streaks.put(task, new Streak(counts, now));
+            } else if (streak.lasts(counts, now) && !IGNORED_TASKS.contains(task.name())) {
+                reasons.add(counts.reason());
+            }
+        }
+        if (!reasons.isEmpty()) {
+            found.put(Kind.FAILING_TASK, String.join("; ", reasons));
+        }
+    }
+
+    private Optional<String> share(OutcomeCounter work, Counts old, double limit, Duration now) {
+        Counts counts = work.counts();
+        long failed = counts.failed() - old.failed();
+        long all = failed + counts.succeeded() - old.succeeded();
+        if (failed == 0) {
+            Streak streak = streaks.get(work);
+            if (streak != null && (all > 0 || now.minus(streak.last).compareTo(UNRELATED) > 0)) {
+                streaks.remove(work);
+            }
+            return Optional.empty();
+        }
+        boolean lasts =
+                streaks.computeIfAbsent(work, _ -> new Streak(counts, now)).lasts(counts, now);
+        return lasts && failed > limit * all
+                ? Optional.of(
+                        "%d of %d %s; the last reason: %s"
+                                .formatted(failed, all, work.name(), counts.reason()))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,58 @@
+package io.tempo.app.process;
+
+import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.files.FileTrees;
+import io.tempo.core.storage.ObjectStore;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Finds spans that Tempo 2 has left in its write-ahead log, which this server does not read. */
+final class TempoTwoWalCheck {
+
+    /** Tempo 2 names a block of its log by its ID, its tenant and its format. */
+    private static final String BLOCK =
+            ObjectStore.UUID_REGEX + "[+:].+[+:](v2|vParquet\\d?)([+:].*)?";
+
+    /** The magic number of a Parquet file without rows. */
+    private static final int EMPTY_BYTES = 4;
+
+    private TempoTwoWalCheck() {}
+
+    /** A warning, if there are such spans. */
+    static Optional<String> warning(LoadedConfig loaded) {
+        Config config = loaded.config();
+        Path folder = Path.of(loaded.effective().text("storage.trace.wal.path"));
+        long open =
+                FileTrees.children(folder)
+                        .filter(block -> block.getFileName().toString().matches(BLOCK))
+                        .filter(block ->
+                                hasSpans(block)
+                                        || FileTrees.children(block)
+                                                .anyMatch(TempoTwoWalCheck::hasSpans))
+                        .count();
+        // Our own complete blocks look the same.
+        long complete =
+                folder.equals(config.liveStore().wal().path())
+                        ? 0
+                        : FileTrees.children(folder.resolve("blocks"))
+                                .flatMap(FileTrees::children)
+                                .filter(block -> Files.exists(block.resolve("meta.json")))
+                                .filter(block -> !Files.exists(block.resolve("flushed")))
+                                .count();
+        if (open + complete == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "storage.trace.wal.path: %s has spans of Tempo 2 that are in no stored block (%d of its blocks), and this server does not read them. To keep them, start Tempo 2 once more and call its /shutdown; otherwise delete those blocks"
+                        .formatted(folder, open + complete));
+    }
+
+    private static boolean hasSpans(Path file) {
+        return Files.isRegularFile(file)
+                && file.toFile().length() > EMPTY_BYTES
+                && !file.endsWith("meta.json");
+    }
+}

@@ -1,0 +1,58 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.cache.CacheBuilder;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Picks each trace once from the responses of a search with a cursor, which return it again
+ * whenever it gets more spans. A trace waits a few rounds for its root. Not thread-safe.
+ */
+final class FollowedTraceDeduplicator {
+
+    /** SDKs export every five seconds, and a round is a second. */
+    static final int ROUNDS_FOR_ROOT = 10;
+
+    private static final int REMEMBERED = 100_000;
+
+    private final Set<String> picked =
+            Collections.newSetFromMap(
+                    CacheBuilder.newBuilder()
+                            .maximumSize(REMEMBERED)
+                            .<String, Boolean>build()
+                            .asMap());
+    private final Map<String, Waiting> waiting = new LinkedHashMap<>();
+    private long round;
+
+    private record Waiting(JsonNode trace, long since) {}
+
+    /** The traces to print after a response, the oldest first. */
+    List<JsonNode> next(JsonNode answer) {
+        round++;
+        for (JsonNode trace : answer.path("traces")) {
+            String id = trace.path("traceID").asText();
+            if (!picked.contains(id)) {
+                waiting.merge(
+                        id, new Waiting(trace, round), (old, _) -> new Waiting(trace, old.since()));
+            }
+        }
+        List<JsonNode> ready = new ArrayList<>();
+        for (Waiting one : List.copyOf(waiting.values())) {
+            if (one.trace().has("rootTraceName") || round - one.since() >= ROUNDS_FOR_ROOT) {
+                String id = one.trace().path("traceID").asText();
+                waiting.remove(id);
+                picked.add(id);
+                ready.add(one.trace());
+            }
+        }
+        ready.sort(Comparator.comparingLong(trace -> trace.path("startTimeUnixNano").asLong()));
+        return ready;
+    }
+}

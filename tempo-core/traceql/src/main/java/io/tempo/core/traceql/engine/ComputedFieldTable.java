@@ -1,0 +1,13 @@
+package io.tempo.core.traceql.engine;
+
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.traceql.Intrinsic;
+
+import java.util.Map;
+
+/** A table that has the values of computed intrinsics, and not what they were computed from. */
+public interface ComputedFieldTable {
+
+    /** For each such intrinsic that a query may read, its value in each row. */
+    Map<Intrinsic, StringColumn> computed();
+}

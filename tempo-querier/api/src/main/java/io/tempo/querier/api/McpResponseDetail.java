@@ -1,0 +1,73 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.querier.api.mcp.CompactResponses;
+import io.tempo.querier.api.mcp.ResponseTruncator;
+import io.tempo.querier.api.mcp.Tool;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Says whether an MCP tool returns its full response or a shortened one. The caller chooses with
+ * the tool's argument {@code short}.
+ */
+enum McpResponseDetail {
+    /** With all fields of the HTTP API; the default of the tools that Tempo has too. */
+    FULL(
+            ResponseTruncator.MAX_BYTES,
+            "true is recommended: a few kB, without the fields for pages"),
+
+    /** In the {@link CompactResponses}; the default of the other tools. */
+    SHORT(
+            CompactResponses.MAX_BYTES,
+            "false gives all fields, more entries and examples, in up to 50 kB. A count that is"
+                    + " missing is 0");
+
+    /** Enough to show when something began and ended. */
+    static final int STEPS = 12;
+
+    private static final String ARGUMENT = "short";
+
+    private final int maxBytes;
+    private final String description;
+
+    McpResponseDetail(int maxBytes, String description) {
+        this.maxBytes = maxBytes;
+        this.description = description;
+    }
+
+    /** The argument of a tool whose default this is. */
+    Tool.Argument argument() {
+        return new Tool.Argument(ARGUMENT, description, false, List.of("true", "false"));
+    }
+
+    /** This form, unless the arguments choose one. */
+    McpResponseDetail unlessIn(Map<String, String> arguments) {
+        String chosen = arguments.get(ARGUMENT);
+        return chosen == null ? this : chosen.equals("true") ? SHORT : FULL;
+    }
+
+    int maxBytes() {
+        return maxBytes;
+    }
+
+    ObjectNode apply(ObjectNode answer) {
+        return this == SHORT ? CompactResponses.of(answer) : answer;
+    }
+
+    /** The answer in this form and within its limit. */
+    Tool.Content content(String type, ObjectNode answer, String advice) {
+        return limited(type, apply(answer), advice);
+    }
+
+    /** An answer that has this form, within its limit. */
+    Tool.Content limited(String type, ObjectNode answer, String advice) {
+        return Tool.Content.json(
+                type,
+                answer,
+                maxBytes,
+                this == SHORT ? advice + " Or set short to false." : advice);
+    }
+}

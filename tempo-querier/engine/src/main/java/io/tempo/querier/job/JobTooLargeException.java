@@ -1,0 +1,30 @@
+package io.tempo.querier.job;
+
+/**
+ * Thrown if a job on several partitions is refused, so that the query-frontend must divide it into
+ * smaller jobs. This is an ordinary outcome, so it has no stack trace.
+ */
+public final class JobTooLargeException extends RuntimeException {
+
+    private final int partitionsPerJob;
+
+    /** An outcome that says why each partition needs a job of its own. */
+    public JobTooLargeException(String reason) {
+        this(reason, 1);
+    }
+
+    /**
+     * An outcome that says why this many partitions cannot share a job.
+     *
+     * @param partitionsPerJob how many can; less than 1 counts as 1
+     */
+    public JobTooLargeException(String reason, int partitionsPerJob) {
+        super(reason, null, false, false);
+        this.partitionsPerJob = Math.max(1, partitionsPerJob);
+    }
+
+    /** How many partitions may still share a job; at least 1. */
+    public int partitionsPerJob() {
+        return partitionsPerJob;
+    }
+}
