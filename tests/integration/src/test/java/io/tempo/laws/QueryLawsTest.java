@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.Tries;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.InSimulation;
 
@@ -40,7 +41,7 @@ class QueryLawsTest {
     }
 
     private static void checkFixedSeed(Mode mode) throws IOException {
-        Laws laws = run(mode, Seeds.ofRun(), FIXED_ROUNDS);
+        Laws laws = run(mode, Seeds.ofRun(), Tries.of(FIXED_ROUNDS));
         assertThat(laws.violations()).isEmpty();
         assertThat(laws.matches).as("results that are not empty").isGreaterThan(laws.requests / 3);
     }
