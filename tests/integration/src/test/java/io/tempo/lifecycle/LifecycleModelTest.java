@@ -13,18 +13,14 @@ import static io.tempo.lifecycle.Mechanism.EXPIRY_WHILE_CLOCK_IS_AHEAD;
 import static io.tempo.lifecycle.Mechanism.FINISHED_REDACTIONS;
 import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
 import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
-import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
 import static io.tempo.lifecycle.Mechanism.LONG_PAUSE_DURING_REDACTION;
 import static io.tempo.lifecycle.Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
-import static io.tempo.lifecycle.Mechanism.MERGES_WITHIN_HASH_RANGES;
-import static io.tempo.lifecycle.Mechanism.PARTIAL_RESULTS;
 import static io.tempo.lifecycle.Mechanism.RECEIVER_OVERTAKEN;
 import static io.tempo.lifecycle.Mechanism.REDACTED_LOG_RECORDS;
 import static io.tempo.lifecycle.Mechanism.REDACTION_AFTER_CLOCK_WAS_SET_BACK;
 import static io.tempo.lifecycle.Mechanism.REFUSED_BY_THE_ONLY_STALLED_LOG;
-import static io.tempo.lifecycle.Mechanism.REFUSED_REQUESTS;
 import static io.tempo.lifecycle.Mechanism.REMOVED_DUPLICATES;
 import static io.tempo.lifecycle.Mechanism.RESTART_WITH_BACKLOG;
 import static io.tempo.lifecycle.Mechanism.RESTORED_BLOCKS;
@@ -48,7 +44,6 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
-import io.tempo.lifecycle.Scenario.Outcome;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.InSimulation;
 
@@ -62,19 +57,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
  * No span is lost or doubled, and deleted data stays deleted, whatever happens in whichever order.
  * {@code docs/internals/model-test.md} says how to run fresh seeds, and how to repeat a failure.
+ * {@link DeploymentsModelTest} has the other half of the scenarios, so that two run at a time.
  */
 @Order(1)
 @ExtendWith(InSimulation.class)
 class LifecycleModelTest {
 
     /** The events of all modes, most of them while a clock is wrong or a redaction is open. */
-    private static final String COMMON_EVENTS =
+    static final String COMMON_EVENTS =
             """
             STORE_TEMPO_2_BLOCKS:1, CHECK_AT_REST, PUSH_BURST, PRODUCE, PUSH_WITH_WRONG_TIME,
             REDACT_BY_ID, RUN_SOME_STEPS, KILL, RETRY, FOLLOW, CRASH_DURING_WRITES:1, RUN_MINUTES,
@@ -86,7 +83,7 @@ class LifecycleModelTest {
             """;
 
     /** The races of pins, and redactions of traces that only pins still have. */
-    private static final String PIN_EVENTS =
+    static final String PIN_EVENTS =
             """
             PIN_DURING_REDACTION:1, PIN_DURING_REDACTION:2, PIN_DURING_REDACTION:3,
             PIN_DURING_REDACTION:4, PIN_DURING_REDACTION:5, PIN_DURING_REDACTION:6,
@@ -97,18 +94,12 @@ class LifecycleModelTest {
 
     private final ScenarioRunner runner = new ScenarioRunner();
 
-    /** Runs a scenario. It must reach these mechanisms, without which it would test nothing. */
-    private void check(String scenario, Mechanism... mechanisms) throws IOException {
-        Outcome outcome = runner.check(Scenario.parse(scenario));
-        assertThat(outcome.coverage().reached()).as(scenario).containsAll(List.of(mechanisms));
-    }
-
     // ---- all events ----
 
     /** Also fails if a changed threshold keeps the model's small data from reaching a mechanism. */
     @Test
     void everyKindOfEventKeepsAllPromises() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,2," + COMMON_EVENTS + ",PASS_UNTIL_ALL_HAS_EXPIRED",
                 EXPIRED_BLOCKS,
                 GROUPS_WITH_SUMS,
@@ -120,131 +111,34 @@ class LifecycleModelTest {
                 FINISHED_REDACTIONS,
                 COUNTED_ERRORS,
                 RESTORED_BLOCKS);
-        check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
-        check(
+        runner.check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
+        runner.check(
                 "MONOLITHIC,4096,SEND_AGAIN_AFTER_DELETING_ALL:1",
                 Mechanism.SENT_AGAIN_AFTER_DELETION);
-        check("MONOLITHIC,3,PUSH:1,STORE_FOREIGN_OBJECTS:1,PASS_SIX_WEEKS");
-        check("MONOLITHIC,2,UPGRADE_WITH_CHANGED_RULE,PASS_DAYS:1,QUERY:1", DROPPED_TRACES);
-        check(
-                "FOLDER,3,TAKE_SNAPSHOT_OF_DISK,REDACT_BY_ID,UNMOUNT_STORE:3,RESTORE_SNAPSHOT_OF_DISK,"
-                    + "DELETE_FOLDER_OF_LOG,CHECK_AT_REST",
-                STORE_MISSED,
-                LOG_FOLDER_RECREATED);
-        check(
-                "REPLICAS,3,PUSH:1,PASS_HOURS,ADD_OR_REMOVE_REPLICA,FAIL_REPLICA,PUSH,KILL,RETRY,CHECK_AT_REST",
-                PARTIAL_RESULTS);
-        check(
-                "BUCKET_LOG,3,STALL_BUCKET:2,PAUSE_REPLICA,CUT_OFF_REPLICA,KILL,CHECK_AT_REST",
-                REFUSED_REQUESTS,
-                LOG_TAKEOVER);
-        check("BUCKET_LOG,4096,RETRY_AT_NEW_OWNER:1", Mechanism.RETRY_STORED_TWICE);
-        check(
-                "MICROSERVICES,3,CHANGE_PARTITIONS,REBALANCE,CHANGE_BROKER_VERSION,PAUSE_SCHEDULER,"
-                        + "PAUSE_LIVE_STORE,PAUSE_BLOCK_BUILDER:1,CHECK_AT_REST",
-                WAIT_FOR_LIVE_STORE);
-        check("MICROSERVICES,4096,TRUNCATE_LOG:1,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
-        check("MICROSERVICES,1,TRUNCATE_LOG_IN_REDACTION,CHECK_AT_REST", FINISHED_REDACTIONS);
-        check("MONOLITHIC,1,SHORTEN_POLICY,LEAVE_RETENTION_TO_WILDCARD", RESTORED_BLOCKS);
-        check("MONOLITHIC,2,TRUNCATE_A_MERGED_BLOCK,CHECK_AT_REST", Mechanism.WITHDRAWN_BLOCK);
-        check("MONOLITHIC,1,TRUNCATE_RECEIVER_TOPIC,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
+        runner.check("MONOLITHIC,3,PUSH:1,STORE_FOREIGN_OBJECTS:1,PASS_SIX_WEEKS");
+        runner.check("MONOLITHIC,2,UPGRADE_WITH_CHANGED_RULE,PASS_DAYS:1,QUERY:1", DROPPED_TRACES);
+        runner.check("MONOLITHIC,1,SHORTEN_POLICY,LEAVE_RETENTION_TO_WILDCARD", RESTORED_BLOCKS);
+        runner.check(
+                "MONOLITHIC,2,TRUNCATE_A_MERGED_BLOCK,CHECK_AT_REST", Mechanism.WITHDRAWN_BLOCK);
+        runner.check("MONOLITHIC,1,TRUNCATE_RECEIVER_TOPIC,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
 
-        check(
+        runner.check(
                 "MONOLITHIC,1," + PIN_EVENTS,
                 Mechanism.PIN_AFTER_RETENTION,
                 Mechanism.REDACTION_WITHIN_A_PINNING,
                 Mechanism.ABANDONED_PIN,
                 Mechanism.RENEWED_PIN);
-        check("MONOLITHIC,1,REDACT_BESIDE_DAMAGED_BLOCK:1", Mechanism.REDACTION_BESIDE_DAMAGE);
-        assertThat(runner.coverage.happened()).contains(Event.values());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
-    @FullSuite
-    void commonEventsKeepAllPromises(String mode) throws IOException {
-        check(mode + ",2," + COMMON_EVENTS, VALUES_IN_DAY_FILES, FINISHED_REDACTIONS);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
-    @FullSuite
-    void seededScenarioKeepsAllPromises(String mode) throws IOException {
-        runner.check(Scenario.generate(Mode.valueOf(mode), Seeds.ofRun()));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "REPLICAS", "BUCKET_LOG"})
-    @FullSuite
-    void scenarioRepeatsFromItsText(String mode) throws IOException {
-        Scenario scenario =
-                Scenario.parse(
-                        mode
-                                + ",7,PUSH_BURST:1,CRASH_DURING_WRITES:2,REDACT_USER:3,KILL:4,AWAIT_REDACTIONS:5");
-
-        Outcome first = runner.check(scenario);
-        Outcome second = runner.check(Scenario.parse(scenario.toString()));
-
-        assertThat(second.bucket()).isNotEmpty().isEqualTo(first.bucket());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
-    @FullSuite
-    void pinsOutliveRetentionButNoRedaction(String mode) throws IOException {
-        check(
-                mode + ",1," + PIN_EVENTS,
-                Mechanism.PIN_AFTER_RETENTION,
-                Mechanism.REDACTION_WITHIN_A_PINNING);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"FOLDER,2", "BUCKET_LOG,1", "MICROSERVICES,1"})
-    @FullSuite
-    void damagedBlockHoldsUpARedactionOnlyForItself(String deployment) throws IOException {
-        check(
-                deployment
-                        + ",REDACT_BESIDE_DAMAGED_BLOCK:1,PIN_BEFORE_LATE_SPAN:1,REDACT_BESIDE_DAMAGED_BLOCK:2,CHECK_AT_REST",
-                Mechanism.REDACTION_BESIDE_DAMAGE,
-                Mechanism.RENEWED_PIN);
-    }
-
-    @Test
-    @FullSuite
-    void replicasThatPinAtOnceKeepTheLimit() throws IOException {
-        check(
-                "REPLICAS,1,PIN_DURING_OTHER_CHANGES:1,PIN_DURING_OTHER_CHANGES:2,"
-                        + "PIN_DURING_OTHER_CHANGES:3,PIN_DURING_OTHER_CHANGES:4,CHECK_AT_REST",
-                Mechanism.CONCURRENT_PINS);
-    }
-
-    @Test
-    @FullSuite
-    void bucketStopsGrowingInMicroservicesMode() throws IOException {
-        check("MICROSERVICES,1,PASS_SIX_WEEKS,PASS_UNTIL_ALL_HAS_EXPIRED", EXPIRED_BLOCKS);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
-    @FullSuite
-    void redactionKeepsLaterSpansIfAsked(String mode) throws IOException {
-        check(mode + ",1,PUSH_BURST:2,CLEAR:2,CHECK_AT_REST", FINISHED_REDACTIONS);
-    }
-
-    /** This seed starts early in a compaction window, where a burst looks like a high rate. */
-    @Test
-    @FullSuite
-    void mergesWithinHashRangesKeepAllPromises() throws IOException {
-        check(
-                "MICROSERVICES,28,PUSH_BURST:1,PUSH_BURST:2,CHECK_AT_REST",
-                MERGES_WITHIN_HASH_RANGES);
+        runner.check(
+                "MONOLITHIC,1,REDACT_BESIDE_DAMAGED_BLOCK:1", Mechanism.REDACTION_BESIDE_DAMAGE);
+        assertThat(runner.coverage.happened())
+                .containsAll(EnumSet.complementOf(DeploymentsModelTest.OWN_EVENTS));
     }
 
     // ---- one bug each, whether it was fixed or is planted by tests/planted ----
 
     @Test
     void restartKeepsRecordsThatWaitInTheKafkaReceiver() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,1,PRODUCE_BACKLOG,RUN_MINUTES:1,RESTART,CHECK_AT_REST",
                 RESTART_WITH_BACKLOG);
     }
@@ -253,7 +147,7 @@ class LifecycleModelTest {
     @ValueSource(strings = {"FOLDER", "BUCKET_LOG", "MICROSERVICES"})
     @FullSuite
     void foreignObjectsSurviveAndKeepNoBlock(String mode) throws IOException {
-        check(
+        runner.check(
                 mode
                         + ",2,PUSH_BURST:1,STORE_FOREIGN_OBJECTS:1,REDACT_USER:1,AWAIT_REDACTIONS:1,"
                         + "CHECK_AT_REST:1,STORE_FOREIGN_OBJECTS:2,PASS_UNTIL_ALL_HAS_EXPIRED:1",
@@ -263,7 +157,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void spooledSectionsKeepAllPromises() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,1,PUSH_BURST:1,RETRY,CRASH_DURING_WRITES:1,CHECK_AT_REST",
                 SPOOLED_SECTION);
     }
@@ -271,7 +165,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void replicaThatHasLeftKeepsNoRedactedSpans() throws IOException {
-        check(
+        runner.check(
                 "REPLICAS,3,ADD_OR_REMOVE_REPLICA:1,PUSH_BURST:1,ADD_OR_REMOVE_REPLICA:2,REDACT_USER:1,"
                     + "AWAIT_REDACTIONS:1,ADD_OR_REMOVE_REPLICA:3,CHECK_AT_REST",
                 FINISHED_REDACTIONS);
@@ -279,36 +173,39 @@ class LifecycleModelTest {
 
     @Test
     void spansOfTempo2CountOnce() throws IOException {
-        check("MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:1,PASS_HOURS,CHECK_AT_REST", REMOVED_DUPLICATES);
+        runner.check(
+                "MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:1,PASS_HOURS,CHECK_AT_REST", REMOVED_DUPLICATES);
     }
 
     @Test
     @FullSuite
     void spansExpireNeitherEarlyNorLate() throws IOException {
-        check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
+        runner.check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
         // With these seeds retention runs every minute, so the deadlines are at their closest.
-        check("MONOLITHIC,4,PUSH_BURST,PASS_NEXT_EXPIRY");
+        runner.check("MONOLITHIC,4,PUSH_BURST,PASS_NEXT_EXPIRY");
         // The rules of a new policy may wait for a day.
-        check("MONOLITHIC,4096,PASS_DAYS:1,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
+        runner.check(
+                "MONOLITHIC,4096,PASS_DAYS:1,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST",
+                DROPPED_TRACES);
     }
 
     @Test
     void retryAfterKillCountsOnce() throws IOException {
-        check("MONOLITHIC,1,PUSH:1,KILL,RETRY:1,QUERY:1", RETRY_AFTER_RESTART);
+        runner.check("MONOLITHIC,1,PUSH:1,KILL,RETRY:1,QUERY:1", RETRY_AFTER_RESTART);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"REPLICAS,4096", "BUCKET_LOG,4096"})
     @FullSuite
     void retryThatAnotherReplicaStoresCountsOnce(String start) throws IOException {
-        check(
+        runner.check(
                 start + ",RETRY_AT_NEW_OWNER:1,RETRY_AT_NEW_OWNER:2,CHECK_AT_REST",
                 Mechanism.RETRY_STORED_TWICE);
     }
 
     @Test
     void retryOfRedactedRequestRestoresNoSpans() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,4096,PUSH:1,REDACT_BY_ID:1,AWAIT_REDACTIONS,RETRY:1,QUERY:1",
                 RETRY_OF_REDACTED_SPANS,
                 FINISHED_REDACTIONS);
@@ -318,7 +215,7 @@ class LifecycleModelTest {
     @ValueSource(strings = {"MONOLITHIC", "REPLICAS", "BUCKET_LOG"})
     @FullSuite
     void requestsAreStoredAgainAfterDeletingAll(String mode) throws IOException {
-        check(
+        runner.check(
                 mode + ",4096,SEND_AGAIN_AFTER_DELETING_ALL:1,SEND_AGAIN_AFTER_DELETING_ALL:7",
                 Mechanism.KILLED_AFTER_DELETION,
                 Mechanism.SENT_AGAIN_AFTER_DELETION);
@@ -326,7 +223,7 @@ class LifecycleModelTest {
 
     @Test
     void redactionDeletesLocalBlocks() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,4096,PUSH:1,RUN_MINUTES:1,REDACT_BY_ID:1,AWAIT_REDACTIONS",
                 FINISHED_REDACTIONS);
     }
@@ -334,7 +231,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void changedRuleAppliesToRewrittenBlocks() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1,QUERY:1",
                 DROPPED_TRACES,
                 DELAYED_DELETION);
@@ -343,7 +240,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionWaitsForLiveStores() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS",
                 WAIT_FOR_LIVE_STORE,
                 FINISHED_REDACTIONS);
@@ -352,7 +249,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionWaitsForPausedLiveStore() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,4096,PAUSE_LIVE_STORE:4096,AWAIT_REDACTIONS",
                 WAIT_FOR_LIVE_STORE,
                 FINISHED_REDACTIONS);
@@ -361,7 +258,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void truncatedLogLosesNoLaterSpansAndRestoresNoRedactedOnes() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS,"
                     + "TRUNCATE_LOG:1,TRUNCATE_LOG:2,TRUNCATE_LOG:3,TRUNCATE_LOG:4,CHECK_AT_REST",
                 FINISHED_REDACTIONS,
@@ -372,7 +269,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void truncatedTopicOfTheKafkaReceiverRestoresNoRedactedSpans() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,1,PRODUCE,RUN_MINUTES,QUERY,REDACT_BY_ID:1,AWAIT_REDACTIONS,"
                         + "TRUNCATE_RECEIVER_TOPIC:1,TRUNCATE_RECEIVER_TOPIC:2,CHECK_AT_REST",
                 FINISHED_REDACTIONS,
@@ -382,19 +279,21 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionWaitsForBlockBuildersAfterATruncation() throws IOException {
-        check("MICROSERVICES,4096,TRUNCATE_LOG_IN_REDACTION:1,CHECK_AT_REST", FINISHED_REDACTIONS);
+        runner.check(
+                "MICROSERVICES,4096,TRUNCATE_LOG_IN_REDACTION:1,CHECK_AT_REST",
+                FINISHED_REDACTIONS);
     }
 
     @Test
     @FullSuite
     void unmountedVolumeLosesNoSpans() throws IOException {
-        check("FOLDER,3,PUSH:1,UNMOUNT_STORE:3,CHECK_AT_REST", STORE_MISSED);
+        runner.check("FOLDER,3,PUSH:1,UNMOUNT_STORE:3,CHECK_AT_REST", STORE_MISSED);
     }
 
     @Test
     @FullSuite
     void redactionDeletesLocalBlocksAfterClockWasSetBack() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,4096,SET_CLOCK_AHEAD:2,PUSH:1,RUN_MINUTES:1,CORRECT_CLOCKS,"
                         + "REDACT_BY_ID:1,AWAIT_REDACTIONS",
                 REDACTION_AFTER_CLOCK_WAS_SET_BACK,
@@ -405,7 +304,7 @@ class LifecycleModelTest {
     @FullSuite
     void shortBucketOutageDoublesNoSpans() throws IOException {
         // The owner's log stalls alone only if the owner receives the first request itself.
-        check(
+        runner.check(
                 "BUCKET_LOG,2,STALL_BUCKET:1,STALL_BUCKET:2,STALL_BUCKET:3,STALL_BUCKET:4,"
                         + "STALL_BUCKET:5,STALL_BUCKET:6,CHECK_AT_REST",
                 REFUSED_BY_THE_ONLY_STALLED_LOG);
@@ -414,7 +313,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void clearRewritesRestoredBlock() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:1031,"
                         + "CHECK_AT_REST",
                 BLOCK_LOST_DURING_REDACTION,
@@ -424,7 +323,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void clearRewritesRestoredBlockThatATruncatedListLacks() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:3,CHECK_AT_REST",
                 TRUNCATED_EARLIER_BLOCKS,
                 LOST_BLOCK_NOTICED);
@@ -433,7 +332,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void overtakenBlockBuilderLeavesNoRedactedSpans() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,104,FOLLOW:372,RETRY:947,LOSE_A_META:103,"
                         + "PAUSE_BLOCK_BUILDER:368,RUN_SOME_STEPS:674,QUERY:29,RUN_MINUTES:9,"
                         + "PUSH_WITH_WRONG_TIME:887,PASS_HOURS:973",
@@ -444,7 +343,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void backlogStoredWhileClockIsAheadExpiresLater() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,880121,PRODUCE_BACKLOG:864,SET_CLOCK_AHEAD:517,"
                         + "PASS_UNTIL_ALL_HAS_EXPIRED",
                 BACKLOG_WITH_WRONG_CLOCK,
@@ -454,7 +353,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void overtakenKafkaReceiverResumesAtOldestRecord() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,1,OVERTAKE_RECEIVER,ADD_RECEIVER_PARTITION,CHECK_AT_REST",
                 RECEIVER_OVERTAKEN);
     }
@@ -462,13 +361,13 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void deduplicationMergesNoBlocksAcrossWindows() throws IOException {
-        check("MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:28,CHECK_AT_REST", REMOVED_DUPLICATES);
+        runner.check("MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:28,CHECK_AT_REST", REMOVED_DUPLICATES);
     }
 
     @Test
     @FullSuite
     void redactionFindsServiceThatOnlyLogs() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,1,PUSH:1,PUSH:2,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1,"
                         + "AWAIT_REDACTIONS",
                 REDACTED_LOG_RECORDS,
@@ -478,7 +377,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void addedRuleAppliesToRewrittenBlocks() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,21,PUSH_BURST,PASS_HOURS:1,PASS_HOURS:2,PASS_HOURS:3,"
                         + "PASS_HOURS:4,CHANGE_POLICY:6,PASS_UNTIL_ALL_HAS_EXPIRED",
                 DROPPED_TRACES,
@@ -488,13 +387,13 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void spanWithWrongTimeDoesNotDistortSampledChart() throws IOException {
-        check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
+        runner.check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
     }
 
     @Test
     @FullSuite
     void spansAfterDeletedLogFolderSurviveKill() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,1,PUSH_BURST,DELETE_FOLDER_OF_LOG:1,PUSH:2,KILL,CHECK_AT_REST",
                 LOG_FOLDER_RECREATED);
     }
@@ -502,7 +401,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void blocksMarkedWhileClockIsAheadAreDeleted() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,2,PUSH_BURST,PASS_HOURS,SET_CLOCK_AHEAD:1,PASS_HOURS:1,"
                         + "PASS_UNTIL_ALL_HAS_EXPIRED",
                 EXPIRY_WHILE_CLOCK_IS_AHEAD,
@@ -512,13 +411,13 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void undeletableBlockStopsNoOtherDeletion() throws IOException {
-        check("MONOLITHIC,2,FAIL_TO_DELETE_ONE_BLOCK:1", UNDELETABLE_BLOCK);
+        runner.check("MONOLITHIC,2,FAIL_TO_DELETE_ONE_BLOCK:1", UNDELETABLE_BLOCK);
     }
 
     @Test
     @FullSuite
     void outageAfterCrashDelaysRewritesByADay() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,1020248,PRODUCE_BACKLOG:470,PASS_HOURS:398,"
                         + "CRASH_DURING_WRITES:666,PASS_DAYS:55",
                 CRASH_IN_LONG_TICK,
@@ -528,7 +427,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void retryAfterAnotherRedactionCountsOnce() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,PUSH:2,"
                         + "AWAIT_REDACTIONS,RETRY:1,RETRY:2,RETRY:3,QUERY:1",
                 RETRY_AFTER_REDACTION);
@@ -537,13 +436,13 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void spanAtEndOfRangeCounts() throws IOException {
-        check("MONOLITHIC,6,PUSH:268,CLEAR:767,QUERY:725", SPAN_AT_END_OF_RANGE);
+        runner.check("MONOLITHIC,6,PUSH:268,CLEAR:767,QUERY:725", SPAN_AT_END_OF_RANGE);
     }
 
     @Test
     @FullSuite
     void blockBuilderGoesOnAfterClockWasSetBack() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,334,PUSH:1,SET_CLOCK_AHEAD:303,RUN_MINUTES:1,CORRECT_CLOCKS,PUSH:2,CHECK_AT_REST",
                 BLOCK_BUILDER_WITH_WRONG_CLOCK);
     }
@@ -551,7 +450,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void liveStoreConfirmsRedactionAfterClockWasSetBack() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,73390044,SET_CLOCK_AHEAD:665,CRASH_DURING_WRITES:763,"
                         + "REDACT_LOGGING_SERVICE:346,CHECK_AT_REST:674",
                 FINISHED_REDACTIONS);
@@ -560,7 +459,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void blockIsWrittenAfterClockWasBrieflyAhead() throws IOException {
-        check(
+        runner.check(
                 "FOLDER,280114036,PUSH_WITH_WRONG_TIME:166,SET_CLOCK_AHEAD:954,PUSH:506,"
                         + "CHECK_AT_REST:71");
     }
@@ -568,7 +467,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionByQueryFindsTheTracesOfALongPausedReplica() throws IOException {
-        check(
+        runner.check(
                 "REPLICAS,660314542,FAIL_REPLICA:767,PUSH:584,QUERY:909,PRODUCE:237,"
                         + "CHECK_AT_REST:708,PUSH:465,QUERY:133,MISTYPE_POLICY:116,"
                         + "FAIL_REPLICA:827,REDACT_BY_ID:159,QUERY:216,ADD_OR_REMOVE_REPLICA:939,"
@@ -582,7 +481,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void recordBeforeItsSpanIsKeptWhileAClockIsBehind() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,660314640,PUSH:442,SET_CLOCK_BACK:708,PUSH:694,QUERY:240,CHECK_AT_REST",
                 LOOKUP_OF_RECORD_WITHOUT_SPAN);
     }
@@ -590,7 +489,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void liveStoreWhoseClockIsDaysAheadReadsWhatIsInNoBlock() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,660317024,PUSH:976,REDACT_BY_ID:627,OVERTAKE_RECEIVER:63,"
                         + "RESTART:645,QUERY:113,REDACT_LOGGING_SERVICE:599,"
                         + "TRUNCATE_RECEIVER_TOPIC:519,PUSH:821,QUERY:649,SET_CLOCK_AHEAD:201,"
@@ -601,7 +500,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionEndsAlthoughTheLastTickWasTruncated() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,660314834,PASS_HOURS:161,REDACT_LOGGING_SERVICE:84,PUSH:676,"
                         + "CHANGE_PARTITIONS:150,TRUNCATE_LOG:640,CHECK_AT_REST:328",
                 FINISHED_REDACTIONS);
@@ -610,7 +509,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void spansExpireInLiveStoresAlthoughTheLastTickWasTruncated() throws IOException {
-        check(
+        runner.check(
                 "MICROSERVICES,660315404,KILL:263,REDACT_BY_ID:743,TRUNCATE_LOG:429,"
                         + "PASS_NEXT_EXPIRY:334",
                 RESUMED_WITHOUT_EPOCH);
@@ -619,7 +518,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void replicasThatRestartDuringARedactionKeepNewSpansVisible() throws IOException {
-        check(
+        runner.check(
                 "BUCKET_LOG,660316313,PUSH:933,REDACT_BY_ID:487,ADD_RECEIVER_PARTITION:526,"
                         + "ADD_OR_REMOVE_REPLICA:719,STALL_BUCKET:954,CHECK_AT_REST",
                 FINISHED_REDACTIONS);
@@ -628,7 +527,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void redactionByQuerySearchesABlockThatHasJustLostItsMeta() throws IOException {
-        check(
+        runner.check(
                 "MONOLITHIC,660314900,PUSH:377,PUSH:93,REDACT_LOGGING_SERVICE:671,"
                         + "LOSE_A_META:619,CHECK_AT_REST",
                 LOST_BLOCK_NOTICED,
@@ -643,7 +542,7 @@ class LifecycleModelTest {
     void given() {
         assertAll(
                 Stream.of(System.getProperty("model.scenario").split(";", -1))
-                        .map(text -> () -> check(text)));
+                        .map(text -> () -> runner.check(text)));
     }
 
     /** Runs consecutive seeds, from that of the test run, in all modes. Reports every failure. */

@@ -1,5 +1,7 @@
 package io.tempo.lifecycle;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.base.Ascii;
 
 import io.tempo.lifecycle.Scenario.Outcome;
@@ -7,6 +9,7 @@ import io.tempo.lifecycle.Scenario.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Runs scenarios, and reports a failure with a shortened scenario that repeats it. */
 final class ScenarioRunner {
@@ -16,6 +19,12 @@ final class ScenarioRunner {
 
     /** Of all scenarios that have run. */
     final Coverage coverage = new Coverage();
+
+    /** Runs a scenario. It must reach these mechanisms, without which it would test nothing. */
+    void check(String scenario, Mechanism... mechanisms) throws IOException {
+        Outcome outcome = check(Scenario.parse(scenario));
+        assertThat(outcome.coverage().reached()).as(scenario).containsAll(List.of(mechanisms));
+    }
 
     Outcome check(Scenario scenario) throws IOException {
         Outcome outcome = scenario.run();

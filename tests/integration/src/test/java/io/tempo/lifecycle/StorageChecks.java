@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Compares the objects of the bucket and the files of running processes with the oracle. */
@@ -52,12 +53,13 @@ final class StorageChecks {
     /** Checks that nothing is kept too long. */
     void checkErased() {
         Map<String, SortedSet<String>> holders = holders();
+        Set<String> undeletable = undeletableAndItsSuccessors();
         for (ModelSpan span : model.oracle.spans().toList()) {
             if (holders.containsKey(span.value)
                     && model.oracle.mustBeErased(span)
                     && !holders.get(span.value).stream()
                             .filter(file -> !isDayFileOfStoredBlock(file, holders, span))
-                            .allMatch(file -> mayStillHave(file, span))) {
+                            .allMatch(file -> mayStillHave(file, span, undeletable))) {
                 throw new AssertionError(
                         "not erased: %s is in %s".formatted(span, holders.get(span.value)));
             }
@@ -81,7 +83,7 @@ final class StorageChecks {
     }
 
     /** The cases of "When nothing is deleted" in {@code docs/retention.md}. */
-    private boolean mayStillHave(String file, ModelSpan span) {
+    private boolean mayStillHave(String file, ModelSpan span, Set<String> undeletable) {
         if (file.startsWith("@pins/")) {
             return model.pins.mayHave(file, span);
         }
@@ -98,12 +100,21 @@ final class StorageChecks {
         if (!model.exists(folder + "meta.compacted.json")) {
             return model.oracle.mayHaveUnfinishedBlocks();
         }
-        if (isOrReplacesUndeletable(folder)) {
+        if (undeletable.contains(folder)) {
             return true;
         }
         boolean isEmptied =
                 !model.exists(folder + "successor") && !model.exists(folder + "expired.json");
         return isEmptied && model.redactions.wereJustOpen();
+    }
+
+    /** The folders of the block that the store refuses to delete, and of those that replace it. */
+    private Set<String> undeletableAndItsSuccessors() {
+        return model.keys("").stream()
+                .filter(key -> key.endsWith("/meta.compacted.json"))
+                .map(Model::folder)
+                .filter(this::isOrReplacesUndeletable)
+                .collect(Collectors.toSet());
     }
 
     private boolean isOrReplacesUndeletable(String folder) {
