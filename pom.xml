@@ -80,12 +80,19 @@
     <version.jacoco>0.8.16</version.jacoco>
     <version.snappy>1.1.10.13</version.snappy>
     <tempo.test.parallelism>2</tempo.test.parallelism>
-    <!-- The optimizing compiler costs short tests more than it saves. tests/integration runs with it, like a server. -->
-    <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
+    <tempo.test.heap>-Xmx1500m -Xmn500m -XX:+UseSerialGC</tempo.test.heap>
+    <!-- Most of a test JVM's work is loading and compiling code that runs briefly. The optimizing compiler would take more CPU time
+         than it saves, and the default sizes for code and classes would cause full collections. Only Linux has huge pages. -->
+    <tempo.test.jvmArgs>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
-    <!-- The profiles "full" and "full-only" run the tests with this tag (@FullSuite), and build the JUnit example. -->
+    <!-- The profile "full" runs the tests with this tag (@FullSuite), runs all tries of random tests, and builds the JUnit example. -->
     <excludedGroups>full</excludedGroups>
+    <test.triesPercent>10</test.triesPercent>
     <tempo.example.skip>true</tempo.example.skip>
+    <!-- The modules whose tests start the jar, tests/integration and tempo-junit, have a switch of their own. -->
+    <tempo.skipModuleTests>false</tempo.skipModuleTests>
+    <tempo.skipJarTests>false</tempo.skipJarTests>
+    <skipTests>${tempo.skipModuleTests}</skipTests>
     <!-- The profile "coverage" sets it. -->
     <tempo.test.agent/>
   </properties>
@@ -312,7 +319,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>@{tempo.test.agent} ${tempo.test.jvmArgs} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+          <argLine>@{tempo.test.agent} ${tempo.test.heap} ${tempo.test.jvmArgs} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Each report would repeat the class path. -->
           <enablePropertiesElement>false</enablePropertiesElement>
@@ -343,6 +350,7 @@
             <com.linecorp.armeria.defaultConnectTimeoutMillis>60000</com.linecorp.armeria.defaultConnectTimeoutMillis>
             <com.linecorp.armeria.defaultWriteTimeoutMillis>60000</com.linecorp.armeria.defaultWriteTimeoutMillis>
             <com.linecorp.armeria.defaultResponseTimeoutMillis>180000</com.linecorp.armeria.defaultResponseTimeoutMillis>
+            <test.triesPercent>${test.triesPercent}</test.triesPercent>
             <jqwik.database>${project.build.directory}/jqwik-database</jqwik.database>
           </systemPropertyVariables>
         </configuration>
@@ -395,6 +403,7 @@
       <activation><property><name>test</name></property></activation>
       <properties>
         <excludedGroups/>
+        <test.triesPercent>100</test.triesPercent>
         <tempo.example.skip>${skipTests}</tempo.example.skip>
       </properties>
     </profile>
@@ -404,13 +413,11 @@
       <activation><property><name>test</name></property></activation>
       <properties><maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile></properties>
     </profile>
-    <!-- Only what "full" adds, directly after a "verify", whose classes and jars it uses. -->
+    <!-- For the test runs of "./build verify", which use the classes and jars that it has just built. -->
     <profile>
-      <id>full-only</id>
+      <id>packaged</id>
       <properties>
-        <groups>full</groups>
-        <excludedGroups/>
-        <tempo.example.skip>false</tempo.example.skip>
+        <enforcer.skip>true</enforcer.skip>
         <protobuf.skip>true</protobuf.skip>
         <maven.main.skip>true</maven.main.skip>
         <mdep.skip>true</mdep.skip>
@@ -431,11 +438,6 @@
               <artifactId>maven-shade-plugin</artifactId>
               <configuration><skip>true</skip></configuration>
             </plugin>
-            <plugin>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <!-- A class with tests in both runs keeps both reports. -->
-              <configuration><reportsDirectory>${project.build.directory}/surefire-reports/full</reportsDirectory></configuration>
-            </plugin>
           </plugins>
         </pluginManagement>
       </build>
@@ -443,6 +445,7 @@
     <!-- Leaves out property tests (QuickSuite) and the tag "slow". Modules whose tests need servers or browsers skip them all. -->
     <profile>
       <id>quick</id>
+      <properties><tempo.skipJarTests>true</tempo.skipJarTests></properties>
       <build>
         <plugins>
           <plugin>
@@ -458,7 +461,10 @@
     <!-- The module tests/mutation runs PIT in place of the tests. -->
     <profile>
       <id>mutation</id>
-      <properties><skipTests>true</skipTests></properties>
+      <properties>
+        <tempo.skipModuleTests>true</tempo.skipModuleTests>
+        <tempo.skipJarTests>true</tempo.skipJarTests>
+      </properties>
     </profile>
     <!-- All tests append to one file, since most code is tested from other modules too. "antrun:run" makes the report from it. -->
     <profile>

@@ -12,7 +12,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <server.folder>${project.basedir}/../tempo-app/target</server.folder>
-    <skipTests>false</skipTests>
+    <skipTests>${tempo.skipJarTests}</skipTests>
   </properties>
 
   <!-- Nothing here may reach a user's class path. -->
@@ -78,11 +78,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>quick</id>
-      <properties><skipTests>true</skipTests></properties>
-    </profile>
-  </profiles>
 </project>

@@ -15,8 +15,9 @@
   <properties>
     <!-- Many of these tests wait for other processes. -->
     <tempo.test.parallelism>4</tempo.test.parallelism>
-    <!-- The collector and the compilers of a server; the heap is larger because several servers share it. -->
-    <tempo.test.jvmArgs>-Xmx2g -XX:+UseParallelGC</tempo.test.jvmArgs>
+    <!-- The collector of a server; the heap is larger because several servers share it. -->
+    <tempo.test.heap>-Xmx2g -XX:+UseParallelGC</tempo.test.heap>
+    <skipTests>${tempo.skipJarTests}</skipTests>
   </properties>
 
   <dependencies>
@@ -60,11 +61,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>quick</id>
-      <properties><skipTests>true</skipTests></properties>
-    </profile>
-  </profiles>
 </project>

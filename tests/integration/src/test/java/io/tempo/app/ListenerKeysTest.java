@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Keys of {@code server} and {@code internal_server} on a running process. */
-@Timeout(120)
+@Timeout(300)
 @FullSuite
 final class ListenerKeysTest {
 

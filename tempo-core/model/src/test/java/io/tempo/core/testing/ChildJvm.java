@@ -92,6 +92,7 @@ public final class ChildJvm implements AutoCloseable {
                             "-Xmx256m",
                             "-XX:+UseSerialGC",
                             "-XX:TieredStopAtLevel=1",
+                            "-XX:MetaspaceSize=128m",
                             "-XX:+UnlockDiagnosticVMOptions",
                             "-XX:-BytecodeVerificationRemote",
                             "--enable-native-access=ALL-UNNAMED",

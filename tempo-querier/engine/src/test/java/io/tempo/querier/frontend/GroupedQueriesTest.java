@@ -50,7 +50,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Queries over groups of blocks: their requests, and their results beside those of scans. */
-@Timeout(120)
+@Timeout(300)
 @FullSuite
 final class GroupedQueriesTest {
     /** As at 80,000 spans a second. */

@@ -255,7 +255,7 @@ class GrpcChannelsTest {
     void aClientKeepsItsConnectionWithoutANameAndFollowsTheNameToItsNewAddress(boolean tlsServerName) {
         int port = tlsServerName ? tls(ClientAuth.NONE) : start(Server.builder().http(0));
         String settings =
-                "tls_enabled: %s, tls_server_name: live-store.test, tls_ca_path: %s"
+                "connect_timeout: 2m, tls_enabled: %s, tls_server_name: live-store.test, tls_ca_path: %s"
                         .formatted(tlsServerName, server.certificate());
         try (ChildJvm caller =
                 ChildJvm.of(MovingName.class, String.valueOf(port), settings)
