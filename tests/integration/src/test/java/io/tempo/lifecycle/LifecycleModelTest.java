@@ -178,7 +178,6 @@ class LifecycleModelTest {
     }
 
     @Test
-    @FullSuite
     void spansExpireNeitherEarlyNorLate() throws IOException {
         runner.check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
         // With these seeds retention runs every minute, so the deadlines are at their closest.
@@ -229,7 +228,6 @@ class LifecycleModelTest {
     }
 
     @Test
-    @FullSuite
     void changedRuleAppliesToRewrittenBlocks() throws IOException {
         runner.check(
                 "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1,QUERY:1",
@@ -238,7 +236,6 @@ class LifecycleModelTest {
     }
 
     @Test
-    @FullSuite
     void redactionWaitsForLiveStores() throws IOException {
         runner.check(
                 "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS",
