@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -118,12 +119,16 @@ record ReleaseStore(Path folder, long startSeconds) {
         }
     }
 
-    static ReleaseStore unpack(Path archive, Path folder) throws IOException {
+    /** Unpacks the files whose names in the archive are wanted. */
+    static ReleaseStore unpack(Path archive, Path folder, Predicate<String> wanted)
+            throws IOException {
         try (var zip = new ZipInputStream(new ZstdInputStream(Files.newInputStream(archive)))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path file = folder.resolve(entry.getName());
-                Files.createDirectories(file.getParent());
-                Files.copy(zip, file);
+                if (wanted.test(entry.getName())) {
+                    Path file = folder.resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
             }
         }
         var store =

@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -84,16 +85,23 @@ final class ReleaseStoresTest {
         }
     }
 
+    /** Leaves out the tenant {@code large}, whose block each server would index again. */
     private void unpack(String release) throws IOException {
+        unpack(release, name -> !name.contains("/large/"));
+    }
+
+    private void unpack(String release, Predicate<String> wanted) throws IOException {
         Path archives = Checkout.find(ReleaseStore.ARCHIVES).orElseThrow();
-        store = ReleaseStore.unpack(archives.resolve(release + ReleaseStore.SUFFIX), folder);
+        store =
+                ReleaseStore.unpack(
+                        archives.resolve(release + ReleaseStore.SUFFIX), folder, wanted);
     }
 
     @ParameterizedTest
     @MethodSource("releases")
     @FullSuite
     void aSingleProcessGoesOnAfterACrash(String release) throws Exception {
-        unpack(release);
+        unpack(release, _ -> true);
         token = Files.readString(folder.resolve("single/secret"));
         List<String> samples = new CopyOnWriteArrayList<>();
         HttpServer prometheus =
