@@ -89,10 +89,12 @@
     <excludedGroups>full</excludedGroups>
     <test.triesPercent>10</test.triesPercent>
     <tempo.example.skip>true</tempo.example.skip>
-    <!-- The modules whose tests start the jar, tests/integration and tempo-junit, have a switch of their own. -->
-    <tempo.skipModuleTests>false</tempo.skipModuleTests>
+    <!-- "./build verify" tests three groups of modules side by side, and skips the other two in each run. The query tests are those
+         of tempo-querier and tests/browser; the jar tests those of tests/integration and tempo-junit. -->
+    <tempo.skipQueryTests>false</tempo.skipQueryTests>
     <tempo.skipJarTests>false</tempo.skipJarTests>
-    <skipTests>${tempo.skipModuleTests}</skipTests>
+    <tempo.skipOtherTests>false</tempo.skipOtherTests>
+    <skipTests>${tempo.skipOtherTests}</skipTests>
     <!-- The profile "coverage" sets it. -->
     <tempo.test.agent/>
   </properties>
@@ -462,8 +464,9 @@
     <profile>
       <id>mutation</id>
       <properties>
-        <tempo.skipModuleTests>true</tempo.skipModuleTests>
+        <tempo.skipQueryTests>true</tempo.skipQueryTests>
         <tempo.skipJarTests>true</tempo.skipJarTests>
+        <tempo.skipOtherTests>true</tempo.skipOtherTests>
       </properties>
     </profile>
     <!-- All tests append to one file, since most code is tested from other modules too. "antrun:run" makes the report from it. -->

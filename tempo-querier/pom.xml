@@ -10,6 +10,10 @@
   <packaging>pom</packaging>
   <description>The query-frontend and the querier</description>
 
+  <properties>
+    <skipTests>${tempo.skipQueryTests}</skipTests>
+  </properties>
+
   <modules>
     <module>engine</module>
     <module>diagnosis</module>

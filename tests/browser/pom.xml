@@ -13,6 +13,7 @@
   <properties>
     <!-- They share a browser. -->
     <tempo.test.classes>same_thread</tempo.test.classes>
+    <skipTests>${tempo.skipQueryTests}</skipTests>
   </properties>
 
   <dependencies>
