@@ -19,13 +19,16 @@ import java.nio.file.Path;
 class FirstScreenTest {
     private static final long NOW_MILLIS = System.currentTimeMillis() / 1000 * 1000 - 60_000;
 
-    /** Counts metrics queries, and refuses those that have the text in {@code refused}. */
+    /**
+     * Counts the metrics queries that are not probes for split requests, and refuses those that
+     * have the text in {@code refused}.
+     */
     private static final String WATCH =
             """
             const plain = window.fetch;
             let queries = 0;
             window.fetch = async (address, options) => {
-              document.body.dataset.queries = queries += address.includes('api/metrics');
+              document.body.dataset.queries = queries += /api.metrics(?!.*parentService)/.test(address);
               return window.refused && address.includes(window.refused)
                 ? new Response('busy', { status: 429 })
                 : plain(address, options);

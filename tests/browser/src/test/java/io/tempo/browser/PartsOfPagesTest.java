@@ -157,8 +157,9 @@ class PartsOfPagesTest {
         browser.see(".chart:nth-child(3)", "p99");
         browser.see(".groups tbody .wrongs", "175 ");
         browser.awaitIdle();
-        // The rates and the quantiles by service, and the quantiles of all.
-        assertThat(browser.countRequests("requestOutcome")).isEqualTo(3);
+        // The rates and the quantiles by service, the quantiles of all, and the probe for split
+        // requests.
+        assertThat(browser.countRequests("requestOutcome")).isEqualTo(4);
 
         browser.point(".chart:nth-child(2)");
         browser.see(".chart:nth-child(2) .example", "");

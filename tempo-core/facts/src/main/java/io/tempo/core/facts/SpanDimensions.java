@@ -114,10 +114,29 @@ public record SpanDimensions(
 
     /** Returns whether the spans belong to the request of a parent in another fragment. */
     public boolean continuesRequestOf(SpanDimensions parent) {
-        return kind == SpanKind.SERVER
-                && parent.kind == kind
+        return kind == SpanKind.SERVER && parent.kind == kind && worksWithin(parent);
+    }
+
+    /** Returns whether the spans and a parent are server or internal spans of one service. */
+    public boolean worksWithin(SpanDimensions parent) {
+        return staysInRequest()
+                && parent.staysInRequest()
                 && service.equals(parent.service)
                 && !parent.proxy.isSidecar();
+    }
+
+    /**
+     * Returns whether the spans are requests, unless an orphan is between them and a server span.
+     */
+    public boolean mayBeRequestWithin(SpanDimensions orphan) {
+        return kind == SpanKind.SERVER
+                && request != null
+                && orphan.kind != kind
+                && worksWithin(orphan);
+    }
+
+    private boolean staysInRequest() {
+        return !isOutgoing() && kind != SpanKind.CONSUMER;
     }
 
     /** Returns whether the spans only receive the message of a child in another fragment. */

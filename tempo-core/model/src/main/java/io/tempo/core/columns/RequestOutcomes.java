@@ -49,8 +49,8 @@ public final class RequestOutcomes {
     private static final int KIND_CLIENT = 3;
     private static final int KIND_CONSUMER = 5;
 
-    /** Bounds the work, also if parents form a cycle. */
-    private static final int MAX_DEPTH = 32;
+    /** How many levels above a span are searched. Bounds the work, also if parents form a cycle. */
+    public static final int MAX_DEPTH = 32;
 
     private final StringColumn column;
 
@@ -87,7 +87,7 @@ public final class RequestOutcomes {
                     && parent >= 0
                     && kinds[parent] == KIND_CONSUMER
                     && receives(table, parent)
-                    && haveOneService(table, span, parent)) {
+                    && haveSameService(table, span, parent)) {
                 ids[parent] = NO_REQUEST;
             }
         }
@@ -101,7 +101,7 @@ public final class RequestOutcomes {
                 depth < MAX_DEPTH
                         && above >= 0
                         && kinds[above] <= KIND_SERVER
-                        && haveOneService(table, span, above);
+                        && haveSameService(table, span, above);
                 depth++, above = parents[above]) {
             outer = kinds[above] == KIND_SERVER ? above : outer;
         }
@@ -115,15 +115,19 @@ public final class RequestOutcomes {
                                 .equals(SemanticConventions.RECEIVE));
     }
 
-    private static boolean haveOneService(TraceTable table, int span, int other) {
+    /**
+     * Whether two spans have the same service name and namespace. Rows of resources do not tell,
+     * because a resource has several if it came in several exports.
+     */
+    public static boolean haveSameService(TraceTable table, int span, int other) {
         int own = table.spanResource()[span];
         int theirs = table.spanResource()[other];
         return own == theirs
-                || (haveOneValue(table, TraceTable.SERVICE_NAME, own, theirs)
-                        && haveOneValue(table, "service.namespace", own, theirs));
+                || (haveSameValue(table, TraceTable.SERVICE_NAME, own, theirs)
+                        && haveSameValue(table, "service.namespace", own, theirs));
     }
 
-    private static boolean haveOneValue(TraceTable table, String key, int resource, int other) {
+    private static boolean haveSameValue(TraceTable table, String key, int resource, int other) {
         return text(table, AttributeScope.RESOURCE, key, resource)
                 .equals(text(table, AttributeScope.RESOURCE, key, other));
     }

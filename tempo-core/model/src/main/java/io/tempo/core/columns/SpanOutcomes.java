@@ -191,9 +191,13 @@ public final class SpanOutcomes {
                 : Optional.empty();
     }
 
-    private boolean hasNoValue(int span) {
+    private String statusMessage(int span) {
         StringColumn messages = table.strings(StringField.SPAN_STATUS_MESSAGE);
-        String message = messages.strings().text(messages.ids()[span]);
+        return messages.strings().text(messages.ids()[span]);
+    }
+
+    private boolean hasNoValue(int span) {
+        String message = statusMessage(span);
         return message.isEmpty()
                 ? allExceptions(span, "exception.message", SemanticConventions::isNoValue)
                 : SemanticConventions.isNoValue(message);
@@ -225,11 +229,22 @@ public final class SpanOutcomes {
         return spans;
     }
 
+    /** Whether the error of a span with HTTP 304 is that answer, or says nothing else. */
+    private boolean reportsNotModified(int span) {
+        String message = statusMessage(span);
+        return SemanticConventions.isNotModified(message)
+                || allExceptions(span, "exception.type", SemanticConventions::isNotModified)
+                || allExceptions(span, "exception.message", SemanticConventions::isNotModified)
+                || (message.isEmpty() && !allExceptions(span, "exception.type", _ -> true));
+    }
+
     private void readStatuses() {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
         BitSet notModified = notModified();
         for (int span = 0; span < ids.length; span++) {
-            if (statuses[span] == STATUS_ERROR && ids[span] <= OK && !notModified.get(span)) {
+            if (statuses[span] == STATUS_ERROR
+                    && ids[span] <= OK
+                    && !(notModified.get(span) && reportsNotModified(span))) {
                 ids[span] = FAILED;
             } else if (statuses[span] == STATUS_OK
                     && (ids[span] == UNDECIDED

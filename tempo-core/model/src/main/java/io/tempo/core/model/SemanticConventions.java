@@ -207,6 +207,8 @@ public final class SemanticConventions {
                         + " miss|(sql: )?no rows in result set|record not found|mongo: no documents"
                         + " in result");
 
+    private static final Pattern NOT_MODIFIED = Pattern.compile("(?i)\\b304\\b|not[ _]?modified");
+
     /** Jetty's EofException and Netty's AbortedException are missing: clients throw them too. */
     private static final Pattern CLIENT_ABORT =
             Pattern.compile(
@@ -218,6 +220,11 @@ public final class SemanticConventions {
     /** Whether a client library reports with this error message that a key or row is absent. */
     public static boolean isNoValue(String message) {
         return NO_VALUE.matcher(message).matches();
+    }
+
+    /** Whether the type or the message of an error names the response HTTP 304. */
+    public static boolean isNotModified(String text) {
+        return NOT_MODIFIED.matcher(text).find();
     }
 
     /** Whether servers throw an exception of this type only if their client has hung up. */

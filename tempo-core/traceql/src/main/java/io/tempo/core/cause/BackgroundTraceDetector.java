@@ -1,6 +1,7 @@
 package io.tempo.core.cause;
 
 import io.tempo.core.columns.LogRecordSpans;
+import io.tempo.core.columns.RequestOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -8,7 +9,6 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.names.NameDictionary;
-import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.List;
@@ -20,8 +20,7 @@ import java.util.stream.Stream;
 /**
  * Recognizes background traces, which are not counted as requests because nobody asked for them.
  * Such a trace is a lone call or connection, as when a worker polls its queue or a pool reconnects.
- * A call from a browser or a phone is a request, even if no server answers it. Testing a span
- * allocates no memory. Not thread-safe.
+ * A call from a browser or a phone is a request, even if no server answers it. Not thread-safe.
  */
 public final class BackgroundTraceDetector {
 
@@ -54,7 +53,6 @@ public final class BackgroundTraceDetector {
     private final IntUnaryOperator connections;
     private final IntUnaryOperator devices;
     private final IntUnaryOperator deviceLanguages;
-    private ServiceNamer services;
 
     public BackgroundTraceDetector(TraceTable table) {
         this.table = table;
@@ -90,23 +88,12 @@ public final class BackgroundTraceDetector {
                 continue;
             }
             first = first < 0 ? span : first;
-            if (!isCallOrConnection(span) || !haveSameService(first, span)) {
+            if (!isCallOrConnection(span) || !RequestOutcomes.haveSameService(table, first, span)) {
                 return false;
             }
             root = parentIds[span] == 0 ? span : root;
         }
         return root >= 0 && !isOnDevice(root);
-    }
-
-    /** Compares names, because one resource has several rows if it came in several exports. */
-    private boolean haveSameService(int span, int other) {
-        if (table.spanResource()[span] == table.spanResource()[other]) {
-            return true;
-        }
-        if (services == null) {
-            services = new ServiceNamer(table);
-        }
-        return services.idOf(span) == services.idOf(other);
     }
 
     /** Returns whether a span comes from a browser or a phone. */

@@ -390,15 +390,9 @@ public final class CallCounts {
                         weights.applyAsDouble(fragments.get(orphan.fragment()).source().source());
                 SpanDimensions child = orphan.span().type();
                 if (child.continuesRequestOf(parent.type())) {
-                    replaceRequest(orphan.span(), null, spec, ofChild);
-                    if (child.request() != null
-                            && child.request() != SpanOutcome.OK
-                            && parent.type().outcome() == SpanOutcome.OK
-                            && recounted.add(parent)) {
-                        replaceRequest(parent, child.request(), spec, ofParent);
-                    }
+                    subtractRequest(orphan.span(), spec, ofChild);
                 } else if (parent.type().receivesFor(child) && recounted.add(parent)) {
-                    replaceRequest(parent, null, spec, ofParent);
+                    subtractRequest(parent, spec, ofParent);
                 }
                 SpanDimensions.Call own = parent.type().call();
                 CallTarget target =
@@ -467,16 +461,12 @@ public final class CallCounts {
         return outcome == null ? null : new SpanDimensions.Call("", "", outcome);
     }
 
-    /** Gives the request of a span another outcome, or with null, takes it back. */
-    private void replaceRequest(
-            BoundarySpan span, SpanOutcome outcome, CountSpec spec, double weight) {
+    /** Takes back the request that a span's fragment has counted for it. */
+    private void subtractRequest(BoundarySpan span, CountSpec spec, double weight) {
         SpanDimensions type = span.type();
         double each = weight * type.adjustedCount();
         if (weight != 0 && spec.covers(span.second()) && requestOf(type) != null) {
-            replace(
-                    new Group(type.service(), requestOf(type), each),
-                    new Group(type.service(), requestOf(outcome), each),
-                    0);
+            histogramOf(new Group(type.service(), requestOf(type), -each)).add(0, 1);
         }
     }
 

@@ -1,8 +1,11 @@
 package io.tempo.querier.facts;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.facts.BoundarySpan;
 import io.tempo.core.facts.SpanCounter;
+import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.facts.SpanFacts;
 import io.tempo.core.facts.TraceFacts;
 import io.tempo.core.model.SpanOutcome;
@@ -15,6 +18,7 @@ import io.tempo.querier.facts.scan.SelectedTraces;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.EnumSet;
+import java.util.List;
 
 /**
  * A query that counts the spans of the selected traces in up to two ways. It counts them by
@@ -155,8 +159,14 @@ public record CountSpans(
             FactResult.Builder answer) {
         answer.fragments.copyWithoutErrors(traces, row);
         boolean wantsAll = withSharedIds.mayHave(key);
+        List<BoundarySpan> orphans = traces.boundarySpans(row);
         for (int span = from; span < to; span++) {
-            if (wantsAll || parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
+            SpanDimensions type = traces.spanType(chunk.type(span));
+            if (wantsAll
+                    || parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))
+                    || (type.request() != null
+                            && Iterables.any(
+                                    orphans, one -> type.mayBeRequestWithin(one.type())))) {
                 int parent = wantsAll ? Math.max(-1, chunk.parent(span) - from) : -1;
                 answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span, parent));
             }

@@ -78,6 +78,27 @@ class SpanMeaningsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"INTERNAL", "SERVER"})
+    void theMapCountsARequestOnceWhereverItsSpansAreSplit(String between) throws Exception {
+        Call inner = server("items", 1).named("2");
+        for (Call last : List.of(inner, inner.failing("no stock"))) {
+            Call middle = span("items", SpanKind.valueOf("SPAN_KIND_" + between), inner, last);
+            Call outer = server("items", 1, middle.named("1")).named("0");
+            source.add(1000, 3, outer.ok()).add(1000, 1, outer.with(STATUS, "404"));
+        }
+
+        for (String blocks : List.of("000", "001", "011", "010", "012")) {
+            source.inBlocks(one ->
+                    blocks.charAt(Integer.parseInt(one.getScopeSpans(0).getSpans(0).getName())));
+
+            assertThat(source.map(ALL).nodes())
+                    .as(blocks)
+                    .extracting(ServiceMap.Node::requests, ServiceMap.Node::failed)
+                    .containsExactly(tuple(8L, 3L));
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anInnerErrorThatIsAnsweredWith404FailsNoRequest(boolean isSplit) throws Exception {
         Call inner = server("users", 1).named("inner").failing("no such user");
@@ -101,6 +122,9 @@ class SpanMeaningsTest {
         "CLIENT, record not found, http.status_code, 500, failed",
         "SERVER, sql: no rows in result set, a, b, failed",
         "CLIENT, Not Modified, http.status_code, 304, ok",
+        "CLIENT, Request failed with status code 304, http.status_code, 304, ok",
+        "SERVER, java.lang.NullPointerException, http.status_code, 304, failed",
+        "CLIENT, no file 13045, http.status_code, 304, failed",
         "CLIENT, the body is cut off, http.status_code, 200, failed",
         "CLIENT, too many redirects, http.status_code, 302, failed",
         "SERVER, Broken pipe, error.type, org.apache.catalina.connector.ClientAbortException,"
@@ -118,6 +142,23 @@ class SpanMeaningsTest {
                 1000,
                 1,
                 span("a", SpanKind.valueOf("SPAN_KIND_" + kind)).failing(message).with(key, value));
+
+        assertThat(source.count("{ span:outcome = `" + outcome + "` }")).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NotModified, UnknownError, ok",
+        "304, UnknownError, ok",
+        "S3Exception, 'null (Service: S3, Status Code: 304)', ok",
+        "java.lang.NullPointerException, '', failed"
+    })
+    void theStatus304ExcusesOnlyItsOwnException(String type, String message, String outcome) {
+        Call read =
+                client("flags", 1)
+                        .failing("-")
+                        .with(span -> span.getStatusBuilder().clearMessage());
+        source.add(1000, 1, thrown(read.with(STATUS, "304"), type, message));
 
         assertThat(source.count("{ span:outcome = `" + outcome + "` }")).isOne();
     }

@@ -89,6 +89,33 @@ class TruthfulReportsTest {
         assertThat(failingSeconds).isEqualTo(240);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "1100, redis does not answer in time, '10:18:20 UTC, redis refuses connections'",
+        "940, redis refuses connections, '10:15:00 UTC, redis does not answer in time'"
+    })
+    void anOutageNamesEachOfItsPhasesOnce(int refusesFrom, String title, String phase)
+            throws Exception {
+        add(
+                1500,
+                second ->
+                        second < 900 || second >= 1140
+                                ? cached(second >= 600 && second < 900 ? 900 : 5, "")
+                                : cached(
+                                        5,
+                                        second < refusesFrom
+                                                ? "i/o timeout"
+                                                : "connection refused"));
+
+        List<Incident> incidents = incidentsAt(1499);
+
+        assertThat(incidents).extracting(one -> one.description().title()).containsExactly(title);
+        assertThat(incidents.getFirst().consequences())
+                .satisfiesExactly(
+                        slow -> assertThat(slow).startsWith("From 10:10:00 UTC, redis is slow"),
+                        other -> assertThat(other).startsWith("From " + phase));
+    }
+
     @Test
     void anOutageBeginsAndEndsWithItsSlowPhases() throws Exception {
         add(

@@ -10,6 +10,7 @@ import static io.tempo.core.index.rollup.RollupLayer.STEP_SKETCHES;
 import static io.tempo.core.index.rollup.RollupView.CALLS;
 import static io.tempo.core.index.rollup.RollupView.INNER;
 import static io.tempo.core.index.rollup.RollupView.LINKS;
+import static io.tempo.core.index.rollup.RollupView.OPEN_REQUESTS;
 import static io.tempo.core.index.rollup.RollupView.OPERATIONS;
 import static io.tempo.core.index.rollup.RollupView.REQUESTS;
 import static io.tempo.core.index.rollup.RollupView.ROOTS;
@@ -65,6 +66,7 @@ sealed interface RollupSection {
         add(all, OPERATIONS, ROOTS, HOUR_SKETCHES, STEP_HISTOGRAMS, STEP_COUNTS);
         all.add(new OfExemplars(OPERATIONS, ROOTS));
         add(all, LINKS, 0, SECOND_COUNTS, STEP_COUNTS);
+        add(all, OPEN_REQUESTS, 0, SECOND_COUNTS, STEP_COUNTS);
         add(all, OPERATIONS, REQUESTS, STEP_COUNTS);
         add(all, OPERATIONS, INNER, STEP_COUNTS);
         all.add(new OfExemplars(OPERATIONS, REQUESTS));

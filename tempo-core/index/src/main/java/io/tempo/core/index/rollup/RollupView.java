@@ -49,6 +49,19 @@ enum RollupView {
     LINKS(Intrinsic.DURATION, List.of(FULL_SERVICE), "link:spanID != nil"),
 
     /**
+     * The spans that may belong to a request in another fragment of their trace, because their
+     * parent is missing or may be below one that is. The web UI joins split traces only if there
+     * are any.
+     */
+    OPEN_REQUESTS(
+            Intrinsic.DURATION,
+            List.of(SERVICE, FULL_SERVICE),
+            "kind = server || kind = consumer",
+            "nestedSetParent >= 0",
+            "span:parentService = \"\" || (kind = server && span:requestOutcome != \"\""
+                    + " && span:parentService = span:service)"),
+
+    /**
      * All spans, in three tiers, so that queries about roots or requests read only those. Only this
      * view has exemplars and totals.
      */

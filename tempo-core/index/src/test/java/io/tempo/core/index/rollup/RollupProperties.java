@@ -234,6 +234,9 @@ class RollupProperties {
                                             "span:callTarget",
                                             "span:callOutcome");
                     case 3 -> "(%s) / (%s)".formatted(operations(random), operations(random));
+                    case 4 ->
+                            "{ %s }".formatted(RollupTest.OPEN_REQUESTS)
+                                    + " | count_over_time() by (span:service)";
                     default -> operations(random);
                 };
         return query

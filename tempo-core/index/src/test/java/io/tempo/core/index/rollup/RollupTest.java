@@ -33,6 +33,10 @@ class RollupTest {
     private static final long DAY = 24 * HOUR;
     private static final String ROOTS = "{nestedSetParent<0 && true";
     private static final String REQUESTS = "{ span:requestOutcome != \"\" }";
+    static final String OPEN_REQUESTS =
+            "(kind = server || kind = consumer) && nestedSetParent >= 0 && (span:parentService ="
+                + " \"\" || (kind = server && span:requestOutcome != \"\" && span:parentService ="
+                + " span:service))";
     private static final String SAMPLED = " with(sample=true)";
 
     private final RolledUpBlocks blocks = new RolledUpBlocks();
@@ -88,6 +92,7 @@ class RollupTest {
                         "{ (" + ONE_PER_TRACE + ") } | histogram_over_time(trace:duration)",
                         "({ status = error } && " + one + ") | " + one + " | count_over_time()",
                         REQUESTS + " | count_over_time() by (name, status)",
+                        "{ " + OPEN_REQUESTS + " } | count_over_time() by (span:service)",
                         REQUESTS + " | quantile_over_time(duration, .5, .95, .99)",
                         "{ span:callTarget != \"\" }"
                                 + " | count_over_time() by (span:parentService, span:service)",

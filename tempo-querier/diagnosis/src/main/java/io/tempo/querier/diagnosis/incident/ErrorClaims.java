@@ -333,15 +333,10 @@ final class ErrorClaims {
     double failuresInSeries(Anomaly anomaly) {
         Set<String> errors =
                 anomaly.keys().stream().map(RouteSeriesKey::error).collect(Collectors.toSet());
-        return inTime(
-                incident.series()
-                        .sum(
-                                incident.series()
-                                        .keysOf(
-                                                anomaly.subject().service(),
-                                                key ->
-                                                        key.kind() == RouteSeriesKey.Kind.FAILURES
-                                                                && errors.contains(key.error()))));
+        Predicate<RouteSeriesKey> isOwn =
+                key -> key.kind() == RouteSeriesKey.Kind.FAILURES && errors.contains(key.error());
+        List<RouteSeriesKey> keys = incident.series().keysOf(anomaly.subject().service(), isOwn);
+        return inTime(incident.series().sum(keys));
     }
 
     private double inTime(TimeSeries errors) {

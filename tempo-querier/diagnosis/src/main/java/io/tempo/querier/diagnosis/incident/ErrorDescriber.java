@@ -12,11 +12,13 @@ import io.tempo.querier.diagnosis.incident.series.BadRequestRate;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * Describes an incident in which errors increased, by grouping the errors that occurred during it.
@@ -119,15 +121,10 @@ final class ErrorDescriber {
         double inFragments = assignment().failuresInSeries(measured);
         double handled =
                 inFragments - (double) groups.stream().mapToLong(ErrorReport.Group::failed).sum();
+        double failed = share.bad().calls() - handled / inFragments * share.bad().requests();
         // A request at either end of the time may count in only one of the two.
         return handled > 2
-                ? OptionalDouble.of(
-                        Math.clamp(
-                                (share.bad().calls()
-                                                - handled / inFragments * share.bad().requests())
-                                        / share.all().requests(),
-                                0,
-                                1))
+                ? OptionalDouble.of(Math.clamp(failed / share.all().requests(), 0, 1))
                 : OptionalDouble.empty();
     }
 
@@ -143,13 +140,9 @@ final class ErrorDescriber {
                                         ? group.failed()
                                         : group.refused() + group.cancelled())
                         .sum();
-        return groups.stream()
-                .collect(
-                        Collectors.toMap(
-                                ErrorReport.Group::id, ErrorReport.Group::requests, Long::sum))
-                .values()
-                .stream()
-                .reduce(caused, Math::max);
+        Map<String, Long> byId = new HashMap<>();
+        groups.forEach(group -> byId.merge(group.id(), group.requests(), Long::sum));
+        return byId.values().stream().reduce(caused, Math::max);
     }
 
     /** Returns the failed requests; 0 if the incident is about errors that mostly fail none. */
@@ -218,9 +211,30 @@ final class ErrorDescriber {
                 + ", and requests time out";
     }
 
-    /** Returns whether whole traces have the error of an anomaly. */
+    /**
+     * Returns the ways in which the culprit was down, each with its first Unix second. One anomaly
+     * can have several, since the error rate stays the same when timeouts turn into refusals.
+     */
+    Map<String, Long> outages() throws InterruptedException {
+        Map<String, Long> starts = new TreeMap<>();
+        CallGraph.Node down = detected.fault().suspect(detected.kind());
+        for (Anomaly one : detected.fault().anomalies()) {
+            if (one.kind() == Anomaly.Kind.FAILURES
+                    && wording.blamesCallee(one)
+                    && wording.graph().suspectOf(one.subject()).equals(down)) {
+                for (ErrorReport.Group group : assignment().groupsOf(one)) {
+                    long start = group.firstUnixMs() / 1000;
+                    wording.outage(down, group)
+                            .ifPresent(how -> starts.merge(how, start, Math::min));
+                }
+            }
+        }
+        return starts;
+    }
+
+    /** Returns false for an anomaly of errors that whole traces do not have. */
     boolean isConfirmed(Anomaly anomaly) throws InterruptedException {
-        return assignment().isConfirmed(anomaly);
+        return !(anomaly instanceof ErrorAnomaly) || assignment().isConfirmed(anomaly);
     }
 
     private ErrorAssignment assignment() throws InterruptedException {

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.core.facts.RouteSeriesKey;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.querier.diagnosis.incident.IncidentFinder.Detail;
@@ -14,9 +16,9 @@ import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
@@ -121,7 +123,7 @@ final class IncidentDescriber {
                 found.error(),
                 spans.shared(),
                 detected.isSilence() ? null : release(found.cause()),
-                consequences(found.cause(), found.measured()),
+                consequences(found),
                 spans.query(),
                 detected.inEnvironment(spans.affectedQuery()),
                 spans.example(),
@@ -177,25 +179,22 @@ final class IncidentDescriber {
      * unless it only repeats the cause or its figure, or is an error that whole traces do not
      * confirm.
      */
-    private List<String> consequences(Anomaly cause, Anomaly measured) throws InterruptedException {
-        List<String> lines = new ArrayList<>();
-        for (DetectedIncident phase :
-                detected.phases().stream()
-                        .skip(1)
-                        .sorted(Comparator.comparingLong(DetectedIncident::start))
-                        .toList()) {
-            Anomaly own = phase.cause();
-            if (lines.size() < MAX_CONSEQUENCES
-                    && !own.equals(cause)
-                    && (!(own instanceof ErrorAnomaly) || errors.isConfirmed(own))) {
-                lines.add(wording.phase(phase.fault().inOneRoute(own, Anomaly.class)));
+    private List<String> consequences(IncidentFindings found) throws InterruptedException {
+        Anomaly cause = found.cause();
+        Map<String, Long> phases = errors.outages();
+        phases.remove(found.title());
+        for (DetectedIncident phase : Iterables.skip(detected.phases(), 1)) {
+            if (!phase.cause().equals(cause) && errors.isConfirmed(phase.cause())) {
+                Anomaly own = phase.fault().inOneRoute(phase.cause(), Anomaly.class);
+                phases.merge(wording.consequence(own), own.period().startSecond(), Math::min);
             }
         }
-        if (measured instanceof DelayAnomaly delay) {
-            fault.slowerThan(delay)
-                    .filter(_ -> lines.size() < MAX_CONSEQUENCES)
-                    .map(wording::slowerRoute)
-                    .ifPresent(lines::add);
+        List<String> lines = new ArrayList<>();
+        phases.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .forEach(one -> lines.add(IncidentText.phase(one.getValue(), one.getKey())));
+        if (found.measured() instanceof DelayAnomaly delay) {
+            fault.slowerThan(delay).map(wording::slowerRoute).ifPresent(lines::add);
         }
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())
@@ -217,15 +216,15 @@ final class IncidentDescriber {
             CallGraph.Node suspect = detected.series().graph().suspectOf(anomaly.subject());
             if (lines.size() < MAX_CONSEQUENCES
                     && !told.contains(suspect)
-                    && (!(anomaly instanceof ErrorAnomaly) || errors.isConfirmed(anomaly))) {
+                    && errors.isConfirmed(anomaly)) {
                 told.add(suspect);
                 Anomaly worst = fault.inOneRoute(anomaly, Anomaly.class);
-                if (!wording.figure(worst).equals(wording.figure(measured))) {
+                if (!wording.figure(worst).equals(wording.figure(found.measured()))) {
                     lines.add(wording.consequence(worst));
                 }
             }
         }
-        return List.copyOf(lines);
+        return lines.stream().limit(MAX_CONSEQUENCES).toList();
     }
 
     /**

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -123,29 +124,39 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
     String errors(Anomaly cause, ErrorReport.Group group, String message) {
         CallGraph.Node suspect = graph.suspectOf(cause.subject());
         String name = nameOf(suspect);
-        boolean blamesCallee = !suspect.equals(CallGraph.service(cause.subject().service()));
-        // The message of an error that has only a code names the callee, as the title does.
-        String text =
-                blamesCallee ? CALLEE_IN_MESSAGE.matcher(message).replaceFirst("$1") : message;
-        String with = text.isBlank() ? "" : " with “" + cut(text, MAX_MESSAGE) + "”";
-        if (blamesCallee) {
-            if (REFUSED.matcher(textOf(group)).find()) {
-                return name + " refuses connections";
-            }
-            if (NOT_FOUND.matcher(textOf(group)).find()) {
-                return name + " cannot be found";
-            }
-            return isTimeout(group)
-                    ? name + " does not answer in time"
-                    : "Calls to " + name + " fail" + with;
+        if (blamesCallee(cause)) {
+            // The message of an error that has only a code names the callee, as the title does.
+            String text = CALLEE_IN_MESSAGE.matcher(message).replaceFirst("$1");
+            return outage(suspect, group).orElse("Calls to " + name + " fail" + with(text));
         }
         String type = group.exceptionType().substring(group.exceptionType().lastIndexOf('.') + 1);
         if (group.refused() > group.failed()) {
-            return name + " refuses requests" + with;
+            return name + " refuses requests" + with(message);
         }
         return type.matches("\\w+(Exception|Error)")
                 ? name + " throws " + cut(type, MAX_NAME)
-                : name + " fails" + with;
+                : name + " fails" + with(message);
+    }
+
+    private static String with(String message) {
+        return message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
+    }
+
+    boolean blamesCallee(Anomaly cause) {
+        return !graph.suspectOf(cause.subject())
+                .equals(CallGraph.service(cause.subject().service()));
+    }
+
+    /** Says in which way a callee is down; empty if the error of its callers does not tell. */
+    Optional<String> outage(CallGraph.Node callee, ErrorReport.Group group) {
+        if (REFUSED.matcher(textOf(group)).find()) {
+            return Optional.of(nameOf(callee) + " refuses connections");
+        }
+        if (NOT_FOUND.matcher(textOf(group)).find()) {
+            return Optional.of(nameOf(callee) + " cannot be found");
+        }
+        return Optional.of(nameOf(callee) + " does not answer in time")
+                .filter(_ -> isTimeout(group));
     }
 
     /** Returns the title for a delay, such as "postgresql shop is slow for catalog". */
@@ -246,14 +257,12 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
             return shown(producer) + " sent " + ReportNumbers.count(total, "message");
         }
         double missing = silences.stream().mapToDouble(one -> one.missingBefore(end)).sum();
-        return (silence.isAnswering() ? "the spans of " : "")
-                + "about %s are missing"
-                        .formatted(
-                                ReportNumbers.count(
-                                        new EstimatedCount(missing, missing).rounded(),
-                                        silence.subject().kind() != RouteSeriesKey.Kind.REQUESTS
-                                                ? "message"
-                                                : silence.isBlackout() ? "call" : "request"));
+        String noun =
+                silence.subject().kind() != RouteSeriesKey.Kind.REQUESTS
+                        ? "message"
+                        : silence.isBlackout() ? "call" : "request";
+        String count = ReportNumbers.count(new EstimatedCount(missing, missing).rounded(), noun);
+        return (silence.isAnswering() ? "the spans of " : "") + "about " + count + " are missing";
     }
 
     /**
@@ -349,11 +358,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
     }
 
     /** Describes in one line another phase of an outage than the one in its title. */
-    String phase(Anomaly anomaly) {
-        return "From "
-                + TIME.format(Instant.ofEpochSecond(anomaly.period().startSecond()))
-                + ", "
-                + consequence(anomaly);
+    static String phase(long startSecond, String what) {
+        return "From " + TIME.format(Instant.ofEpochSecond(startSecond)) + ", " + what;
     }
 
     /**

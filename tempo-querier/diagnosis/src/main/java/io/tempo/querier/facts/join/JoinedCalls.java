@@ -6,6 +6,8 @@ import io.tempo.core.calls.CallFinder;
 import io.tempo.core.calls.CallSpans;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.ProxyRole;
+import io.tempo.core.columns.RequestOutcomes;
+import io.tempo.core.facts.BoundarySpan;
 import io.tempo.core.facts.SpanDimensions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
@@ -19,7 +21,8 @@ import java.util.Optional;
 /**
  * Finds the calls of a split trace from the facts of all its spans. That is needed if the trace is
  * split at a sidecar, so that one call crosses several fragments. It is also needed if only the
- * root span has the trace's sampling weight, which the other fragments then lack.
+ * root span has the trace's sampling weight, which the other fragments then lack, and if the trace
+ * is split between the server spans of one request; see {@link RequestOutcomes}.
  */
 public final class JoinedCalls implements CallSpans {
 
@@ -58,11 +61,11 @@ public final class JoinedCalls implements CallSpans {
             int parent = parents[span];
             if (parent >= 0 && type(parent).receivesFor(type(span))) {
                 requests[parent] = null;
-            } else if (parent >= 0
-                    && requests[span] != null
-                    && type(span).continuesRequestOf(type(parent))) {
-                if (requests[parent] != null && type(parent).outcome() == SpanOutcome.OK) {
-                    requests[parent] = requests[parent].worse(requests[span]);
+            }
+            int outer = is(span, SpanKind.SERVER) ? outermostServer(span) : span;
+            if (outer != span) {
+                if (requests[outer] != null && outcome(outer) == SpanOutcome.OK) {
+                    requests[outer] = requests[outer].worse(outcome(span));
                 }
                 requests[span] = null;
             }
@@ -71,12 +74,46 @@ public final class JoinedCalls implements CallSpans {
         finder = new CallFinder(this);
     }
 
+    private int outermostServer(int span) {
+        int outer = span;
+        int above = parents[span];
+        for (int depth = 0;
+                depth < RequestOutcomes.MAX_DEPTH
+                        && above >= 0
+                        && type(span).worksWithin(type(above));
+                depth++, above = parents[above]) {
+            outer = is(above, SpanKind.SERVER) ? above : outer;
+        }
+        return outer;
+    }
+
     /** Whether the spans at which a trace is split do not suffice to correct its calls. */
     public static boolean areNeeded(List<FragmentJoin.Fragment> fragments, OrphanParents boundary) {
         return JoinedTrace.weightOf(fragments) > 1
                 || Iterables.any(
                         Iterables.concat(boundary.orphans(), boundary.spans()),
-                        one -> one.span().type().proxy().isSidecar());
+                        one -> one.span().type().proxy().isSidecar())
+                || Iterables.any(boundary.orphans(), one -> splitsRequest(one, boundary));
+    }
+
+    /**
+     * Whether a request's server spans may lie on both sides of an orphan. The usual case needs no
+     * other spans: a successful server span directly below another is just subtracted.
+     */
+    private static boolean splitsRequest(Orphan orphan, OrphanParents boundary) {
+        SpanDimensions type = orphan.span().type();
+        BoundarySpan parent = boundary.parentOf(orphan);
+        if (parent == null || !type.worksWithin(parent.type())) {
+            return false;
+        }
+        if (type.kind() == SpanKind.SERVER) {
+            return !type.continuesRequestOf(parent.type()) || type.request() != SpanOutcome.OK;
+        }
+        return Iterables.any(
+                boundary.spans(),
+                one ->
+                        one.fragment() == orphan.fragment()
+                                && one.span().type().mayBeRequestWithin(type));
     }
 
     /** Empty unless the fragments came with all their spans. */

@@ -1,0 +1,97 @@
+// A request with two server spans counts twice if these are in different fragments of its trace. Joining split traces
+// is slow and few services have such requests, so the page first asks the rollups whether it is needed.
+
+import { conditionText, filterOf, FULL_SERVICE } from '../query/conditions';
+import { REQUEST_FAILED, REQUESTS } from '../query/spanFilters';
+import { shared } from '../state/cache';
+import { countsExactly } from '../state/estimates';
+import type { Range } from '../state/range';
+import { reportEstimate, reportNote } from '../state/work';
+import { MAX_TRACES } from './diagnosis';
+import { labelOf, valuesOf, type Series } from './metrics';
+import { SERVICE } from './releases';
+import { measurable } from './server';
+import { isBusy } from './settled';
+
+const UNJOINED = 'join=false';
+const ENTRIES = '(kind = server || kind = consumer)';
+
+/** The spans that may belong to a request in another fragment. Rollups have a view with exactly these conditions. */
+const OPEN =
+  `${ENTRIES} && nestedSetParent >= 0 && ` +
+  `(span:parentService = "" || (kind = server && ${REQUESTS} && span:parentService = span:service))`;
+
+/** A service that nests its spans has some pair in one fragment if this many of its requests are not split. */
+const ENOUGH_WHOLE = 100;
+/** It also has one among this many open spans, which otherwise come from callers that send no spans. */
+const ENOUGH_OPEN = 1000;
+
+/** A span after the range can still decide whether one inside it is a request. */
+const MARGIN_SECONDS = 60;
+/** The queries of a page are sent within this time, and share one probe. */
+const KEPT_MILLIS = 2000;
+
+type Counting = 'unjoined' | 'joined' | 'estimated';
+
+/** Asks a metrics query, and again with split traces joined if it may have counted a request twice. */
+export async function countingOnce<T>(
+  query: string,
+  range: Range,
+  ask: (query: string) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  const hint = query.lastIndexOf(UNJOINED);
+  if (hint < 0 || !query.includes(REQUESTS)) {
+    return ask(query);
+  }
+  const services = (filterOf(query) ?? []).filter(({ field }) => [SERVICE, FULL_SERVICE].includes(field));
+  const open = [OPEN, ...services.map(conditionText)].join(' && ');
+  const key = ['splitRequests', open, range.start, range.end, countsExactly()];
+  const [plain, counting] = await Promise.all([
+    ask(query),
+    shared(key, KEPT_MILLIS, (until) => countingFor(open, range, until), signal),
+  ]);
+  if (counting === 'estimated') {
+    reportEstimate(signal);
+    reportNote(signal, 'The counts are estimates: a request whose spans are stored apart may count twice.');
+  }
+  return counting === 'joined' ? ask(query.slice(0, hint) + query.slice(hint).replace('false', 'true')) : plain;
+}
+
+async function countingFor(open: string, { start, end }: Range, signal: AbortSignal): Promise<Counting> {
+  const mayJoin = countsExactly() || !(await isBusy());
+  const isAtLimit = (await measurable({ start, end: end + MARGIN_SECONDS })).only !== undefined;
+  const range = { start, end: mayJoin && !isAtLimit ? end + MARGIN_SECONDS : end };
+  const count = (spans: string, ...by: string[]) =>
+    valuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (${UNJOINED})`, range, signal);
+  const suspects = await count(open, FULL_SERVICE);
+  if (suspects.length === 0) {
+    return 'unjoined';
+  }
+  if (countsExactly()) {
+    return 'joined';
+  }
+  const entries = await count(ENTRIES, FULL_SERVICE, REQUEST_FAILED.field);
+  if (!suspects.some((suspect) => mayNest(suspect, entries))) {
+    return 'unjoined';
+  }
+  return mayJoin && sum(entries) <= MAX_TRACES ? 'joined' : 'estimated';
+}
+
+/**
+ * Whether a service is seen to have several spans for a request, or has too few requests to rule that out.
+ *
+ * @param open the number of the service's open spans
+ * @param entries the server and consumer spans of all services, by service and `span:requestOutcome`
+ */
+function mayNest(open: Series, entries: Series[]): boolean {
+  const own = entries.filter((one) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE));
+  return (
+    own.some((one) => !labelOf(one, REQUEST_FAILED.field)) ||
+    (sum(own) - 2 * sum([open]) < ENOUGH_WHOLE && sum([open]) < ENOUGH_OPEN)
+  );
+}
+
+function sum(series: Series[]): number {
+  return series.reduce((total, { value = 0 }) => total + Number(value), 0);
+}
