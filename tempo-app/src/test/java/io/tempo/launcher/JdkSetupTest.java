@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -83,7 +85,7 @@ final class JdkSetupTest {
         assertThat(run(0, "./tempo demo"))
                 .contains("Downloading Temurin", "model [1/2]")
                 .containsPattern("java 25 -jar .*tempo.jar demo");
-        assertThat(run(0, "./build verify")).containsPattern("mvn verify on .*/.jdks/temurin-25");
+        assertThat(run(0, "./build verify")).containsPattern("mvn verify .*on .*/.jdks/temurin-25");
         assertThat(downloads).hasValue(1);
     }
 
@@ -100,7 +102,7 @@ final class JdkSetupTest {
     @Test
     void java17IsNotEnough() throws Exception {
         environment.put("JAVA_HOME", jdk("jvm/17", 17));
-        assertThat(run(0, "./build verify")).containsPattern("mvn verify on .*/.jdks/temurin-25");
+        assertThat(run(0, "./build verify")).containsPattern("mvn verify .*on .*/.jdks/temurin-25");
     }
 
     @Test
@@ -167,6 +169,22 @@ final class JdkSetupTest {
         assertThat(run(0, "touch -t 199901010000 " + source + "; " + start)).contains("compiled");
         assertThat(run(0, start)).doesNotContain("compiled");
         assertThat(run(0, "rm " + source + "; " + start)).contains("compiled");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Jar", "Query", "Other"})
+    void verifyTestsEachGroupOfModulesOnceAndFailsIfOneFails(String group) throws Exception {
+        jdk("jvm/25", 25);
+        script(
+                "bin/mvn",
+                "case $* in -v | *skip%sTests*) ;; *) echo \"tested with $*\"; exit 1 ;; esac"
+                        .formatted(group));
+
+        assertThat(run(1, "./build -Pfull verify"))
+                .containsOnlyOnce("tested with")
+                .containsPattern("tested with .*-Pfull")
+                .contains("BUILD FAILURE")
+                .doesNotContain("SUCCESS");
     }
 
     @Test
