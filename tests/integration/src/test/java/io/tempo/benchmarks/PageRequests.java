@@ -215,6 +215,32 @@ record PageRequests(
         series(api, spans + " | rate() by (" + by + ", " + outcome + ")" + hints);
         series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
         series(api, spans + " | " + QUANTILES + " with (join=false)");
+        if (filter != MarketplaceFilter.MERCHANT) {
+            lookForSplitRequests(api);
+        }
+    }
+
+    /** As the web UI's {@code splitRequests.ts}. No service of this traffic nests its spans. */
+    private void lookForSplitRequests(Api api) {
+        String entries = "(kind = server || kind = consumer)";
+        String open =
+                entries
+                        + " && nestedSetParent >= 0 && (span:parentService = \"\" || (kind = server"
+                        + " && span:requestOutcome != \"\" && span:parentService = span:service))";
+        String spans =
+                "{ "
+                        + open
+                        + (filter == MarketplaceFilter.NONE
+                                ? " }"
+                                : filter.query.replace("{", " &&"));
+        String count = "%s | count_over_time() by (%s) with (join=false)";
+        String route = "/api/metrics/query?";
+        if (!get(api, route, count.formatted(spans, "span:service")).path("series").isEmpty()) {
+            get(
+                    api,
+                    route,
+                    count.formatted("{ " + entries + " }", "span:service, span:requestOutcome"));
+        }
     }
 
     private String spans() {
