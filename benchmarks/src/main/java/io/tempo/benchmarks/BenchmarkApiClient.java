@@ -24,7 +24,7 @@ final class BenchmarkApiClient implements AutoCloseable {
     private static final String JSON = "application/json";
     private static final String TENANT = "X-Scope-OrgID";
 
-    /** For requests that need no data; a server without multitenancy ignores it. */
+    /** The tenant of requests that need no data; a server without multitenancy ignores it. */
     private static final String PROBE_TENANT = "single-tenant";
 
     static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -84,7 +84,7 @@ final class BenchmarkApiClient implements AutoCloseable {
         return send(get(PROBE_TENANT, "/ready", "*/*")).statusCode() == 200;
     }
 
-    /** What {@code /ready} says, in one line that begins with "ready" or "waits". */
+    /** Returns the response of {@code /ready}, in one line that begins with "ready" or "waits". */
     String readiness() throws IOException, InterruptedException {
         var response = send(get(PROBE_TENANT, "/ready", "*/*"));
         String text =
@@ -105,7 +105,7 @@ final class BenchmarkApiClient implements AutoCloseable {
         return push(request.tenant(), request.body(), request.isCompressed());
     }
 
-    /** Likewise, for an encoded request. */
+    /** Pushes an encoded export request. */
     int push(String tenant, byte[] body, boolean gzip) throws IOException, InterruptedException {
         HttpRequest.Builder post =
                 HttpRequest.newBuilder(otlp.resolve("/v1/traces"))
@@ -155,7 +155,7 @@ final class BenchmarkApiClient implements AutoCloseable {
         return query(tenant, uri, TIMEOUT);
     }
 
-    /** Likewise, with a time limit. */
+    /** Runs a query with a timeout. */
     JsonNode query(String tenant, String uri, Duration patience)
             throws IOException, InterruptedException {
         return query(tenant, uri, patience, Accepted.COMPLETE);
@@ -170,7 +170,7 @@ final class BenchmarkApiClient implements AutoCloseable {
         PARTIAL
     }
 
-    /** Likewise; fails only if the response is less complete than {@code accepted}. */
+    /** Runs a query, and fails only if the response is less complete than {@code accepted}. */
     JsonNode query(String tenant, String uri, Duration patience, Accepted accepted)
             throws IOException, InterruptedException {
         HttpResponse<byte[]> response = send(within(patience, get(tenant, uri, JSON)));

@@ -54,10 +54,10 @@ final class ClonedBlocks {
 
     private final Map<Path, Original> originals = new HashMap<>();
 
-    /** By tenant and original; all ids have the same length. */
+    /** The size of a clone's metadata, by tenant and template; all IDs have the same length. */
     private final Map<Map.Entry<String, Path>, Integer> metaBytes = new HashMap<>();
 
-    /** By folder, as {@code tenant/id/}. */
+    /** The clones by their folder, as {@code tenant/id/}. */
     private final NavigableMap<String, Clone> clones = new TreeMap<>();
 
     private final Set<String> deleted = ConcurrentHashMap.newKeySet();

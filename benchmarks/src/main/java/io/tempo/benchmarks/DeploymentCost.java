@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What each process of a deployment has used, since its start or in a period.
+ * The resources that each process of a deployment has used, since its start or in a period.
  *
  * @param jobs that the queries have had
  * @param byProcess by target

@@ -50,7 +50,7 @@ final class DuetBenchmark implements Callable<Integer> {
     private static final List<String> REPEATABLE_HEAP =
             List.of("-Xmn256m", "-XX:GCTimeRatio=1", "-XX:-G1UseAdaptiveIHOP");
 
-    /** As in docs/benchmarks.md. */
+    /** The note on measurement noise, which docs/benchmarks.md repeats. */
     private static final String NOISE =
             """
             noise: with the same jar twice and default options, ratios differed from 1 by up to

@@ -40,7 +40,7 @@ abstract sealed class DuetLoad {
         WIDE
     }
 
-    /** In unix seconds. */
+    /** A time range in Unix seconds. */
     record Range(long start, long end) {}
 
     private DuetLoad(String tenant, long first, int seconds, int rate) {

@@ -46,7 +46,7 @@ final class FleetSender {
     }
 
     /**
-     * What was sent.
+     * The totals of the requests that were sent.
      *
      * @param bytes of the acknowledged requests
      * @param refusals answers that made a request repeat
@@ -82,7 +82,7 @@ final class FleetSender {
         return Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator();
     }
 
-    /** As {@link #send(Iterator)}, in a thread of its own. */
+    /** Runs {@link #send(Iterator)} in a new thread. */
     Future<?> start(Iterator<FleetTraffic.Request> requests) {
         FutureTask<Void> sent =
                 new FutureTask<>(() -> {
@@ -149,7 +149,9 @@ final class FleetSender {
         }
     }
 
-    /** What was acknowledged since the last call. For any thread. */
+    /**
+     * Returns the totals that were acknowledged since the last call. May be called from any thread.
+     */
     synchronized Sent takeSent() {
         Collections.sort(millis);
         Sent sent =

@@ -26,15 +26,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Chromium, driven by the WebDriver protocol, which records what a page asks. For one thread. */
+/** Chromium, driven by the WebDriver protocol, which records what a page asks. Not thread-safe. */
 final class HeadlessBrowser implements AutoCloseable {
 
     private static final Pattern STARTED = Pattern.compile("started successfully on port (\\d+)");
 
     /**
-     * Runs before the scripts of each page. What a page asks after a long timer is a refresh or a
-     * retry, so these do not run. The deadline of deferred requests is an {@code AbortSignal}, and
-     * stays.
+     * The script that runs before those of each page. Requests after a long timer are refreshes or
+     * retries, so these timers do not run. The deadline of deferred requests is an {@code
+     * AbortSignal}, and stays.
      */
     private static final String RECORD =
             """
@@ -194,7 +194,8 @@ final class HeadlessBrowser implements AutoCloseable {
     }
 
     /**
-     * Likewise for the first button that a CSS selector finds; no exchanges if the page has none.
+     * Clicks the first button that a CSS selector finds, and returns the requests that follow; none
+     * if the page has no such button.
      */
     List<Exchange> click(String button, String content) throws IOException, InterruptedException {
         return run(CLICK, button, content).asBoolean() ? await() : List.of();

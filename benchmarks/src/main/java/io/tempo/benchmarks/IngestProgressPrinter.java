@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
-/** Prints what a server has received and used in consecutive periods of a run. For one thread. */
+/** Prints what a server has received and used in consecutive periods of a run. Not thread-safe. */
 final class IngestProgressPrinter {
 
     /** The length of a period. The JIT compiler takes much of the first one's CPU time. */

@@ -10,7 +10,7 @@ import java.util.List;
  */
 record InvestigationQueries(String traceId, String userId) {
 
-    /** As Traces Drilldown writes it. */
+    /** The filter for root spans, as Traces Drilldown writes it. */
     private static final String ROOTS = "{ nestedSetParent < 0 && true";
 
     private static final String ORDERS = "{ resource.service.name = \"orders-api\"";

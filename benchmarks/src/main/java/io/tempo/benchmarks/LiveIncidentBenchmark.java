@@ -141,7 +141,7 @@ final class LiveIncidentBenchmark implements Callable<Integer> {
 
     private IngestProgressPrinter periods;
 
-    /** Of the first investigation. */
+    /** The results of the first investigation. */
     private ServerResults figures;
 
     @Override

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class LocalCluster implements AutoCloseable {
 
-    /** In the order of their ports. */
+    /** The cluster's targets, in the order of their ports. */
     static final List<String> TARGETS =
             List.of(
                     "query-frontend",

@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What the {@link MarketplaceTraffic} has sent, by the second in which each span starts. Ranges are
- * in unix seconds and, like the steps of a metrics query, include only their end. Thread-safe.
+ * Records the spans that the {@link MarketplaceTraffic} has sent, by the second in which each
+ * starts, to check query results against. Ranges are in Unix seconds and, like the steps of a
+ * metrics query, include only their end. Thread-safe.
  */
 final class MarketplaceGroundTruth {
 

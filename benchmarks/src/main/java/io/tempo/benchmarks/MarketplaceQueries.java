@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What someone asks about a time range of the {@link MarketplaceTraffic}, with a check of each
- * answer.
+ * The queries that a user would run on a time range of the {@link MarketplaceTraffic}, each with a
+ * check of its result.
  */
 final class MarketplaceQueries {
 
@@ -64,7 +64,7 @@ final class MarketplaceQueries {
         this.end = end;
     }
 
-    /** All questions whose answers the truth has. */
+    /** Returns all queries whose results the ground truth can check. */
     List<Question> all() {
         boolean hasNames = truth.total(Sum.ROOTS_BY_NAME, start, end) > 0;
         return Stream.concat(metrics().stream(), searches().stream())

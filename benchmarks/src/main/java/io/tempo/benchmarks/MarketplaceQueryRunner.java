@@ -21,7 +21,7 @@ record MarketplaceQueryRunner(BenchmarkApiClient api, Supplier<ResourceUsage> us
 
     private static final int SHOWN_CHARACTERS = 200;
 
-    /** What to wait for before each question. */
+    /** A wait before each query. */
     @FunctionalInterface
     interface Pause {
         void await() throws InterruptedException;

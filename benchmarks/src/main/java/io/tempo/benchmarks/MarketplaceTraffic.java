@@ -33,10 +33,10 @@ import java.util.stream.IntStream;
  */
 final class MarketplaceTraffic {
 
-    /** One of 20,000, whose spans the truth has one by one. */
+    /** One of 20,000 merchants, whose spans the ground truth records individually. */
     static final String MERCHANT = "m-417";
 
-    /** In two traces of five, and slow during an incident. */
+    /** A service that is in two of five traces, and is slow during an incident. */
     static final String SERVICE = "pricing";
 
     /** The longest time between the exports of a pod that has fallen behind. */
@@ -45,7 +45,10 @@ final class MarketplaceTraffic {
     /** How many calls of {@link #advance} make a second. */
     static final int TICKS_PER_SECOND = 10;
 
-    /** Its pods of "auth" fall behind in a backlog; those of the other zones fail in an outage. */
+    /**
+     * The zone whose pods of "auth" fall behind in a backlog; those of the other zones fail in an
+     * outage.
+     */
     private static final String LATE_ZONE = "zone-2";
 
     private static final int PODS = 30;
@@ -286,7 +289,7 @@ final class MarketplaceTraffic {
         private final boolean inIncident = isIncident.test(tick / TICKS_PER_SECOND);
         private final Set<MarketplaceFilter> filters = EnumSet.noneOf(MarketplaceFilter.class);
 
-        /** What is still to be added to the truths of the filters, once these are known. */
+        /** Counts to add to the ground truth of each filter, once the trace's filters are known. */
         private final List<Consumer<MarketplaceGroundTruth>> counts = new ArrayList<>();
 
         private String failsIn = "";

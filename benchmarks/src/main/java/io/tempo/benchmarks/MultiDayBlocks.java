@@ -36,7 +36,7 @@ record MultiDayBlocks(long endSeconds, int days, int blocks, long spans) {
 
     static final String TENANT = "single-tenant";
 
-    /** For spans and queries that only warm a server up. */
+    /** The tenant for spans and queries that only warm a server up. */
     static final String WARM_UP_TENANT = "warm-up";
 
     private static final String ORDER_CLUSTER = "eu-west";

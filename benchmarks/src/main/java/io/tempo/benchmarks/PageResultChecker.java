@@ -22,7 +22,7 @@ import java.util.TreeMap;
 
 /**
  * Compares the answers that one page got with what the {@link MarketplaceTraffic} has sent. It
- * knows them by their routes, so it suits the pages of any version. For one thread.
+ * knows them by their routes, so it suits the pages of any version. Not thread-safe.
  */
 final class PageResultChecker {
 
@@ -177,7 +177,7 @@ final class PageResultChecker {
         Set<String> planted = new HashSet<>(wide(Sum.FAILED_ROOTS_BY_CAUSE).keySet());
         planted.retainAll(Set.of("auth", "fraud"));
         planted.add(MarketplaceTraffic.SERVICE);
-        // What fills a third of the baseline may count as usual.
+        // An anomaly that fills a third of the baseline may count as normal.
         long baselineStart = answer.at("/baseline/startUnixMs").asLong() / 1000;
         boolean isClear =
                 filter != MarketplaceFilter.MERCHANT
@@ -264,7 +264,10 @@ final class PageResultChecker {
         });
     }
 
-    /** What every answer for the range must have. In a backlog, the last entries are missing. */
+    /**
+     * Returns the entries that every result for the range must have. In a backlog, the last entries
+     * are missing.
+     */
     private Map<String, Double> narrow(Sum sum) {
         int first =
                 filter != MarketplaceFilter.NONE && sum == Sum.CALLS_BY_EDGE ? TRACE_SECONDS : 1;
@@ -273,7 +276,7 @@ final class PageResultChecker {
         return market.truth(filter).sums(sum, start + first, end - last);
     }
 
-    /** What an answer for the range may have. */
+    /** Returns the entries that a result for the range may have. */
     private Map<String, Double> wide(Sum sum) {
         int margin =
                 filter != MarketplaceFilter.NONE && sum == Sum.CALLS_BY_EDGE ? TRACE_SECONDS : 1;

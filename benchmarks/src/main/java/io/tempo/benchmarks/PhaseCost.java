@@ -8,7 +8,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * What the processes of one jar have used in a phase of a {@link DuetBenchmark}.
+ * The resources that the processes of one jar have used in a phase of a {@link DuetBenchmark}.
  *
  * @param secondsByPool CPU time; in microservices mode, each name begins with its target
  * @param liveHeapBytes after a full garbage collection at the end of the phase

@@ -3,7 +3,7 @@ package io.tempo.benchmarks;
 import java.io.IOException;
 import java.time.Duration;
 
-/** What one query has cost a server and its bucket. */
+/** The cost of one query for a server and its bucket. */
 record QueryCost(int results, double seconds, double cpuSeconds, long reads, long bytes) {
 
     static final String COLUMNS = "      s     CPU  reads      MB";

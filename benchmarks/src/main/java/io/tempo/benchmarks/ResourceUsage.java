@@ -1,7 +1,7 @@
 package io.tempo.benchmarks;
 
 /**
- * What a server has used of the processors and of its bucket, since its start or in a period.
+ * A server's use of the processors and of its bucket, since its start or in a period.
  *
  * @param seconds on the clock
  * @param bytes that were read
@@ -23,7 +23,7 @@ record ResourceUsage(
                 bucket.bytes());
     }
 
-    /** Of a server that runs elsewhere, only the time is known. */
+    /** Returns only the elapsed time, for a server that runs elsewhere. */
     static ResourceUsage ofClock() {
         return new ResourceUsage(System.nanoTime() / 1e9, Double.NaN, 0, 0, 0, 0);
     }

@@ -174,7 +174,7 @@ final class RetentionBenchmark implements Callable<Integer> {
         private final List<String> program;
         private final Path own;
 
-        /** Of the queries that were answered correctly. */
+        /** The costs of the queries that returned correct results. */
         private final Map<String, DeploymentCost> costs = new LinkedHashMap<>();
 
         private boolean hasFailed;

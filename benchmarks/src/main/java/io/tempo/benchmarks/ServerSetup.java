@@ -117,7 +117,7 @@ record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
                 freePorts());
     }
 
-    /** Likewise, without the metrics-generator. */
+    /** Creates a setup without the metrics-generator. */
     static ServerSetup withoutGenerator(List<String> program, Path folder) throws IOException {
         return create(program, folder, "", LOCAL_STORAGE, false, Cuts.DEFAULT, freePorts());
     }
@@ -130,7 +130,7 @@ record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
     }
 
     /**
-     * Likewise, with a bucket as storage and without the metrics-generator.
+     * Creates a setup with a bucket as storage, and without the metrics-generator.
      *
      * @param more further top-level blocks of YAML
      */
@@ -139,7 +139,7 @@ record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
         return inBucket(program, folder, bucket, more, true);
     }
 
-    /** Likewise; unless it is patient, the server has its default time limits. */
+    /** Creates a setup with a bucket. Unless it is patient, the server has its default timeouts. */
     static ServerSetup inBucket(
             List<String> program, Path folder, SlowBucket bucket, String more, boolean isPatient)
             throws IOException {
@@ -153,7 +153,10 @@ record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
                 freePorts());
     }
 
-    /** Likewise, on given ports, with the default time limits, and with a poll every hour. */
+    /**
+     * Creates a setup with a bucket, on given ports, with the default timeouts, and with a poll
+     * every hour.
+     */
     static ServerSetup withRarePolls(
             List<String> program, Path folder, SlowBucket bucket, String more, ClusterOptions ports)
             throws IOException {
@@ -168,7 +171,8 @@ record ServerSetup(List<String> command, Path folder, BenchmarkApiClient api)
     }
 
     /**
-     * Likewise, for equal work in two servers. They are patient, since they share the machine.
+     * Creates a setup with a bucket in which two servers do equal work. Their timeouts are long,
+     * since they share the machine.
      *
      * @param poll the interval between listings of the bucket, such as {@code 30s}
      */

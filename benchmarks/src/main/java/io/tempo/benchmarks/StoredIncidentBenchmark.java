@@ -83,7 +83,9 @@ final class StoredIncidentBenchmark implements Callable<Integer> {
             description = "adds the results to these figures")
     private Optional<Path> saved = Optional.empty();
 
-    /** All that decides the spans of a run up to its first questions. Times are unix seconds. */
+    /**
+     * The parameters that determine a run's spans up to its first queries. Times are Unix seconds.
+     */
     record Run(
             long first,
             int rate,

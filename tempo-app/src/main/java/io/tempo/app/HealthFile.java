@@ -18,15 +18,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The file in which a container's server leaves its {@link HealthTarget} for {@code -health}, which
- * knows neither the server's flags nor whether its configuration has changed since the start.
- * Outside the image there is none, since a machine may run several servers.
+ * The file in which a container's server records its {@link HealthTarget}. The {@code -health}
+ * command reads it, because that command knows neither the server's flags nor whether its
+ * configuration has changed since startup. Outside the image there is no such file, since a machine
+ * may run several servers.
  *
- * @param places where it may be, in order of preference
+ * @param places the candidate paths of the file, in order of preference
  */
 record HealthFile(List<Path> places) {
 
-    /** Empty outside the image. */
+    /** Returns the container's health file, or nothing outside the container image. */
     static Optional<HealthFile> ofImage() {
         String folders = System.getProperty(ImageJvmOptions.HEALTH_FOLDERS, "");
         if (folders.isEmpty()) {
@@ -72,7 +73,8 @@ record HealthFile(List<Path> places) {
                 failures.add(FileFailure.describe(e));
             }
         }
-        // No constant, which would make each probe start the logging.
+        // The logger is not a static field, because each health probe would then initialize
+        // logging.
         Logger log = LoggerFactory.getLogger(HealthFile.class);
         log.warn(
                 "cannot record the address for the health check ({}), so it probes port 3200 of"
@@ -81,7 +83,7 @@ record HealthFile(List<Path> places) {
                 target.url());
     }
 
-    /** Empty until the server listens. */
+    /** Reads the recorded target; empty until the server listens. */
     Optional<HealthTarget> read() {
         for (Path place : places) {
             try {
@@ -90,7 +92,7 @@ record HealthFile(List<Path> places) {
                     return Optional.of(new HealthTarget(lines.get(0), lines.get(1), lines.get(2)));
                 }
             } catch (IOException absent) {
-                // The server could not write there either.
+                // Try the next path: the server could not write to this one either.
             }
         }
         return Optional.empty();

@@ -19,14 +19,15 @@ import javax.net.ssl.SSLContext;
 /**
  * How the health check reaches the server of its own container.
  *
- * @param url of {@code /ready}
+ * @param url the URL of {@code /ready}
  * @param certFile the client certificate to present; "" for none
  * @param keyFile its private key
  */
 record HealthTarget(String url, String certFile, String keyFile) {
 
     /**
-     * The API's listener; or the internal one, if only that admits a client without a certificate.
+     * Chooses the API listener, or the internal listener if only that one accepts clients without a
+     * certificate.
      */
     static HealthTarget of(Config config, TempoProcess process) {
         ListenerTlsConfig api = config.server().httpTlsConfig();
@@ -41,7 +42,7 @@ record HealthTarget(String url, String certFile, String keyFile) {
     }
 
     private static HealthTarget of(TempoProcess process, int port, ListenerTlsConfig tls) {
-        // The bound address, since the configured name may stand for several containers.
+        // Use the bound address, since the configured name may resolve to several containers.
         InetAddress address =
                 process.servers().stream()
                         .flatMap(server -> server.activePorts().keySet().stream())
@@ -55,7 +56,8 @@ record HealthTarget(String url, String certFile, String keyFile) {
                         ? "[" + address.getHostAddress() + "]"
                         : address.getHostAddress();
         String url = (tls.enabled() ? "https://" : "http://") + host + ":" + port + "/ready";
-        // The server's own certificate is the only one at hand, and often has the clients' CA.
+        // Present the server's own certificate: it is the only one available, and is often signed
+        // by the clients' CA.
         return requiresCertificate(tls) && !tls.certFile().isEmpty() && !tls.keyFile().isEmpty()
                 ? new HealthTarget(url, absolute(tls.certFile()), absolute(tls.keyFile()))
                 : new HealthTarget(url, "", "");

@@ -9,7 +9,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The texts of {@code tempo help} and {@code -help}, and the answer to an unknown command. */
+/**
+ * Prints the help of {@code tempo help} and {@code -help}, and the error for an unknown command.
+ */
 final class Help {
 
     private static final String USAGE =
@@ -54,7 +56,7 @@ final class Help {
     }
 
     /**
-     * Answers a command line that begins with neither a flag nor one of {@link
+     * Handles a command line that begins with neither a flag nor one of {@link
      * TempoCommand#COMMANDS}.
      *
      * @return the exit code

@@ -25,7 +25,7 @@ public final class ProcessReplacement {
     private ProcessReplacement() {}
 
     /**
-     * Returns only if the system refuses the call.
+     * Replaces the process. This method returns only if the system call fails.
      *
      * @param command the program's path and its arguments
      * @param variables to set in the environment, in ASCII

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Says where relative data folders are. The image's working directory is not that of Tempo's image,
- * so they may miss the volume.
+ * Describes where relative data paths resolve to. This image has another working directory than
+ * Tempo's, so such paths may end up outside the mounted volume.
  */
 final class RelativePathNotice {
 
     private RelativePathNotice() {}
 
-    /** One line for each such folder that the configuration names. */
+    /** Returns one line for each relative data path in the configuration. */
     static List<String> describe(LoadedConfig loaded) {
         Config config = loaded.config();
         Map<String, Path> folders = new LinkedHashMap<>();

@@ -10,8 +10,8 @@ import java.util.List;
  * Makes SIGTERM and SIGINT an orderly end of the JVM with exit code 0; by default the code is 128 +
  * the signal's number. Shutdown hooks run either way.
  *
- * <p>A hook that ended the JVM with another code by {@link Runtime#halt} would keep it from
- * removing its temporary files, among them the native libraries that Kafka's client unpacks.
+ * <p>A shutdown hook could set the code with {@link Runtime#halt}, but the JVM would then not
+ * remove its temporary files, such as the native libraries that Kafka's client unpacks.
  */
 final class StopSignals {
 

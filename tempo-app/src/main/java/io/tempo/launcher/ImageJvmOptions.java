@@ -49,7 +49,7 @@ public final class ImageJvmOptions {
     }
 
     /**
-     * A folder to unpack native libraries into, also in a read-only container.
+     * Returns a folder to unpack native libraries into, which also works in a read-only container.
      *
      * @param clean whether to remove the files that a killed server has left there
      */

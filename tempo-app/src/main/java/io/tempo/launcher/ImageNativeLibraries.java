@@ -31,7 +31,7 @@ public final class ImageNativeLibraries {
         this.folder = jar.resolveSibling("native");
     }
 
-    /** Unpacks them, for {@code docker/Dockerfile}. */
+    /** Unpacks the libraries. {@code docker/Dockerfile} calls this. */
     public static void main(String[] args) throws IOException, URISyntaxException {
         new ImageNativeLibraries(Launcher.jar()).unpack();
     }
@@ -48,9 +48,11 @@ public final class ImageNativeLibraries {
     }
 
     /**
-     * The JVM options that load them from there; none if they are missing or from another jar.
+     * Returns the JVM options that load the unpacked libraries; none if they are missing or from
+     * another jar.
      *
-     * @param inherited the user's options in variables, which the command line would override
+     * @param inherited the user's JVM options from environment variables, which the command line
+     *     would override
      */
     List<String> options(List<String> inherited) {
         if (!Files.isDirectory(folder)) {
@@ -82,7 +84,9 @@ public final class ImageNativeLibraries {
         return List.copyOf(options);
     }
 
-    /** Those for this processor, which each library spells in its own way. */
+    /**
+     * Returns the jar's libraries for this CPU architecture, which each library spells differently.
+     */
     private static List<? extends ZipEntry> libraries(ZipFile zip) {
         String arch = System.getProperty("os.arch");
         String spellings =

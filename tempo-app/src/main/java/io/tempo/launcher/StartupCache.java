@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
  */
 record StartupCache(Path jar, Path javaHome) {
 
-    /** A JVM that cannot use a cache, as with ZGC, starts without it. That needs no error lines. */
+    /**
+     * Silences the JVM's errors about a cache that it cannot use, as with ZGC. It then starts
+     * without the cache.
+     */
     static final String QUIET = "-Xlog:aot=off,cds*=off,class+path=off";
 
     Path file() {
@@ -33,7 +36,7 @@ record StartupCache(Path jar, Path javaHome) {
                 return List.of("-XX:AOTCache=" + file(), QUIET);
             }
         } catch (IOException | UnsupportedOperationException noCache) {
-            // The application starts more slowly.
+            // Without the cache, the application only starts more slowly.
         }
         return List.of();
     }
@@ -48,7 +51,10 @@ record StartupCache(Path jar, Path javaHome) {
         Files.deleteIfExists(file());
     }
 
-    /** In seconds, because the layers of a container image keep no finer times. */
+    /**
+     * Identifies the jar and the Java. It uses whole seconds, because image layers keep no finer
+     * times.
+     */
     private String stamp() throws IOException {
         return Files.size(jar)
                 + " "

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * {@code tempo train}: runs a server under load, on free ports of localhost and with its data in a
- * temporary folder, and makes a {@link StartupCache} of that run. The clients run in other
- * processes, so that the cache does not contain their classes.
+ * The command {@code tempo train}, which runs a server under load and records a {@link
+ * StartupCache} of that run. The server uses free ports of localhost and a temporary folder. The
+ * clients run in other processes, so that the cache does not contain their classes.
  */
 final class StartupCacheTraining {
 
@@ -29,7 +29,7 @@ final class StartupCacheTraining {
             after an upgrade.\
             """;
 
-    /** Far more than any step takes. */
+    /** The timeout of each step, far more than any should take. */
     private static final long PATIENCE_SECONDS = 300;
 
     private final StartupCache cache;
@@ -37,8 +37,8 @@ final class StartupCacheTraining {
     private final Path folder;
 
     /**
-     * @param options of the server's JVM
-     * @param folder for its data and its output
+     * @param options the options of the server's JVM
+     * @param folder the folder for the server's data and output
      */
     StartupCacheTraining(StartupCache cache, List<String> options, Path folder) {
         this.cache = cache;
@@ -49,7 +49,7 @@ final class StartupCacheTraining {
     /**
      * Runs the command and returns its exit code.
      *
-     * @param arguments those after its name
+     * @param arguments the arguments after the command's name
      */
     static int run(StartupCache cache, JvmOptions options, List<String> arguments)
             throws InterruptedException {
@@ -75,7 +75,10 @@ final class StartupCacheTraining {
         return 0;
     }
 
-    /** The default configuration, but on these ports and with blocks that are cut early. */
+    /**
+     * Returns the default configuration, but with these ports and with blocks that are flushed
+     * early.
+     */
     static String configuration(Path data, int apiPort, int httpPort, int grpcPort) {
         return """
         server:
@@ -139,8 +142,8 @@ final class StartupCacheTraining {
             send("http", ports[1], "bulk", 250_000);
             send("grpc", ports[2], "bulk", 20_000);
             queries.ask();
-            // Small gzip requests take other paths. They come last, because searches would have to
-            // assemble their traces from several blocks.
+            // Small gzip requests exercise other code. They come last, because searches would have
+            // to assemble their traces from several blocks.
             send("http", ports[1], "fleet", 50_000);
             server.destroy();
             await(server, "the server");
@@ -188,7 +191,7 @@ final class StartupCacheTraining {
         return folder.resolve("output.log").toFile();
     }
 
-    /** Keeps each port bound until the last is chosen, so that they differ. */
+    /** Finds free ports. Each stays bound until the last is chosen, so that they differ. */
     private static int[] freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {

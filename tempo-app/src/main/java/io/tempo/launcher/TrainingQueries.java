@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The queries of a {@link StartupCacheTraining} run: the kinds that Grafana sends. */
+/** Sends the queries of a {@link StartupCacheTraining} run, of the kinds that Grafana sends. */
 final class TrainingQueries {
 
     private static final String JSON = "application/json";
@@ -55,7 +55,7 @@ final class TrainingQueries {
     private final int port;
 
     /**
-     * @param port of the server's HTTP API on localhost
+     * @param port the port of the server's HTTP API on localhost
      */
     TrainingQueries(int port) {
         this.port = port;
@@ -71,9 +71,9 @@ final class TrainingQueries {
     }
 
     /**
-     * Asks for spans of the last minutes.
+     * Queries the spans of the last minutes.
      *
-     * @return how many traces were asked for by id
+     * @return how many traces were fetched by ID
      * @throws IOException naming a request that was not answered
      */
     int ask() throws IOException {

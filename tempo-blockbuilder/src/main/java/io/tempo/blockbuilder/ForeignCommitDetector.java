@@ -4,8 +4,9 @@ import java.time.Clock;
 import java.util.function.BooleanSupplier;
 
 /**
- * Notices that a section was committed elsewhere while its blocks are written here. That takes a
- * long pause of this process, so Kafka is asked only every few seconds. Thread-safe.
+ * Detects that another block-builder has committed a section while its blocks are being written
+ * here. That takes a long pause of this process, so Kafka is asked only every few seconds.
+ * Thread-safe.
  */
 final class ForeignCommitDetector {
     private static final long INTERVAL_MILLIS = 10_000;

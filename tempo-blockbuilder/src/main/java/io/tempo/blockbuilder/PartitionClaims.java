@@ -88,7 +88,7 @@ final class PartitionClaims {
     /**
      * The configured and the adopted partitions. Renews the claim if that is due.
      *
-     * @param count of the topic's partitions
+     * @param count the number of the topic's partitions
      */
     List<Integer> partitions(int count, Instant now) throws InterruptedException {
         if (Duration.between(renewed, now).abs().compareTo(interval) >= 0) {

@@ -16,7 +16,10 @@ final class SmallBlockDetector {
     /** The columns of a small block have less than this in memory. */
     private static final long SMALL_BYTES = 1 << 20;
 
-    /** At S3's prices, so many blocks cost about $300 a month. */
+    /**
+     * The blocks per hour above which a warning is logged. At S3's prices, they cost about $300 a
+     * month.
+     */
     private static final long MAX_PER_HOUR = 10_000;
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(SmallBlockDetector.class);
@@ -24,9 +27,9 @@ final class SmallBlockDetector {
     /**
      * Warns if the sections of all partitions are likely to give too many small blocks.
      *
-     * @param tenants of one section
+     * @param tenants the tenants of one section
      * @param length the time from this section to the next
-     * @param partitions that distributors write to
+     * @param partitions the number of partitions that distributors write to
      */
     void check(List<TenantSpans> tenants, Duration length, int partitions) {
         long perHour = avoidablePerHour(tenants, length, partitions);

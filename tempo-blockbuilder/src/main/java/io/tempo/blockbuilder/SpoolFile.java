@@ -19,10 +19,10 @@ final class SpoolFile implements AutoCloseable {
     /** The JDK keeps a native buffer of a transfer's size for each thread. */
     private static final int TRANSFER_BYTES = 256 << 10;
 
-    /** Where appended bytes are. */
+    /** The position and length of appended bytes in the file. */
     record Slice(long position, int length) {}
 
-    /** Null before the first append. */
+    /** The open file; null before the first append. */
     private FileChannel file;
 
     Slice append(byte[] bytes) throws IOException {

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /**
  * The spans of one tenant in a {@link SpoolFile}, which are read back in ranges of trace IDs. The
- * ranges follow from the spans alone, and each is a pass over all of them. Not thread-safe.
+ * ranges depend only on the spans, and each takes one pass over all of them. Not thread-safe.
  */
 final class SpooledSpans {
 
@@ -35,7 +35,7 @@ final class SpooledSpans {
         this.spool = spool;
     }
 
-    /** As {@link OtlpColumnAppender#appendAllBut}. */
+    /** Adds a batch except some of its spans, like {@link OtlpColumnAppender#appendAllBut}. */
     void addAllBut(SpanBatch batch, int[] leftOut, int leftOutCount) throws IOException {
         int[] spans =
                 IntStream.range(0, batch.spanCount())

@@ -6,7 +6,10 @@ import io.tempo.core.model.TenantId;
 
 import java.util.concurrent.ConcurrentMap;
 
-/** Bounded maps for per-tenant state that can be created again, as clients choose tenant ids. */
+/**
+ * Creates bounded maps for per-tenant state that can be rebuilt. The bound is needed because
+ * clients choose their tenant IDs.
+ */
 final class BoundedTenantMaps {
 
     /** An entry takes about 200 bytes, so a full map takes less than 1% of the heap. */

@@ -55,8 +55,8 @@ final class CorsRefusalLog {
     }
 
     /**
-     * An answer to an allowed origin names it, even if it refuses the token. A preflight request is
-     * refused by any answer that does not.
+     * Returns whether a response refuses the request's origin. A response to an allowed origin
+     * names it, even if it refuses the token. Any other response refuses a preflight request.
      */
     private static boolean refusesOrigin(HttpMethod method, ResponseHeaders answer) {
         return (method == HttpMethod.OPTIONS || answer.status().equals(HttpStatus.FORBIDDEN))

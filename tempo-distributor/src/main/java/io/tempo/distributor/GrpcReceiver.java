@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** Spans over gRPC: calls of one method whose messages are of one format. */
+/** Receives spans over gRPC, through one method whose messages have one wire format. */
 final class GrpcReceiver extends RawUnaryGrpcService {
 
     private static final Logger log = LoggerFactory.getLogger(GrpcReceiver.class);

@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Spans over HTTP: bodies that are posted, compressed or not, in one of a receiver's formats.
- * Temporary refusals say in {@code Retry-After} when to try again.
+ * Receives spans over HTTP, as posted bodies in one of a receiver's wire formats, compressed or
+ * not. Temporary refusals have a {@code Retry-After} header.
  */
 final class HttpReceiver implements HttpService {
 
@@ -43,7 +43,7 @@ final class HttpReceiver implements HttpService {
     private final String limitKey;
     private final List<ReceiverSpec.HttpFormat> formats;
 
-    /** One for each format. */
+    /** One endpoint for each format. */
     private final List<ReceiverEndpoint> inlets;
 
     private final MemoryAccount budget;

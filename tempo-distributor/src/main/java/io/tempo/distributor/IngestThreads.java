@@ -8,11 +8,11 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that check and store requests. They are platform threads, because virtual threads are
- * not preempted: a request would wait until queries have let go of one of the few carrier threads.
- * Only the requests beyond a limit, which mostly wait for a slow log, get virtual threads. Thread
- * priorities would not help: they have no effect under a CPU quota, and new threads inherit them,
- * including those that ingest shares. Thread-safe.
+ * The threads that validate and store ingest requests. They are platform threads, because virtual
+ * threads are not preempted: a request would wait until queries release one of the few carrier
+ * threads. Only the requests beyond a limit, which mostly wait for a slow log, get virtual threads.
+ * Thread priorities would not help: they have no effect under a CPU quota, and new threads inherit
+ * them, including those that ingest shares. Thread-safe.
  */
 final class IngestThreads implements Executor, AutoCloseable {
 

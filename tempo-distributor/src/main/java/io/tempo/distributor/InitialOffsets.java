@@ -55,7 +55,8 @@ final class InitialOffsets {
     void commit(Consumer<?, ?> consumer) {
         for (String topic : List.copyOf(topics)) {
             List<PartitionInfo> all = consumer.partitionsFor(topic, BROKER_TIME);
-            // One without a leader must not delay the others; it is then read as a new one.
+            // A partition without a leader must not delay the others; it is later read as a new
+            // one.
             List<PartitionInfo> led =
                     all.stream().filter(p -> p.leader() != null && !p.leader().isEmpty()).toList();
             if (!led.isEmpty()

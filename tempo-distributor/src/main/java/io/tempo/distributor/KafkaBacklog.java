@@ -22,9 +22,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The records that a Kafka receiver has read and not yet stored, by tenant. Those of a tenant that
- * is over its rate, or that storage refuses for now, stay here while the others are stored. Nothing
- * in this class waits for a limit.
+ * Queues, by tenant, the records that a Kafka receiver has read but not yet stored. Records of a
+ * tenant that is rate-limited, or that storage refuses for now, stay here while the others are
+ * stored. Nothing in this class waits for a limit.
  *
  * <p>Each record is a request of its own, so one that is read again after a crash or a rebalance is
  * recognized as a retry. Not thread-safe.
@@ -42,7 +42,9 @@ final class KafkaBacklog {
     /** Heap bytes of a record beside its content, about. */
     private static final long ENTRY_BYTES = 100;
 
-    /** After this, {@link #store} begins no more requests, so that the consumer polls in time. */
+    /**
+     * After this time, {@link #store} starts no more requests, so that the consumer polls in time.
+     */
     private static final Duration STORE_TIME = Duration.ofSeconds(2);
 
     private static final BackoffConfig RETRIES =
@@ -213,7 +215,7 @@ final class KafkaBacklog {
         return false;
     }
 
-    /** Returns whether the record is done with: stored, or refused for good. */
+    /** Tries to store a record, and returns whether it was stored or permanently refused. */
     private boolean attempt(TenantId tenant, Entry entry) {
         try {
             if (entry.push.isEmpty()) {

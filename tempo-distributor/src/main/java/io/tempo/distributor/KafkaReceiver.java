@@ -69,10 +69,10 @@ final class KafkaReceiver implements AutoCloseable {
             new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
 
     /**
-     * What a simulation replaces.
+     * The dependencies that a simulation replaces.
      *
-     * @param nanoClock as {@link System#nanoTime}
-     * @param maxMetadataLength of a commit, in characters
+     * @param nanoClock a monotonic clock, such as {@link System#nanoTime}
+     * @param maxMetadataLength the length limit of a commit's metadata, in characters
      */
     record Environment(KafkaClients clients, LongSupplier nanoClock, int maxMetadataLength) {
 
@@ -97,20 +97,23 @@ final class KafkaReceiver implements AutoCloseable {
     private final Counter truncatedRecords;
     private final OutcomeCounter outcomes;
 
-    /** An outage of the brokers can last longer than retries are recognized. */
+    /**
+     * The last failed commit of each partition. It is kept because a broker outage can last longer
+     * than retries are deduplicated.
+     */
     private final Map<TopicPartition, FailedCommit> failedCommits = new HashMap<>();
 
     private final CountDownLatch stop = new CountDownLatch(1);
     private final Thread thread;
     private int failures;
 
-    /** Null before the first step, and after a failure. */
+    /** The consumer's session; null before the first step, and after a failure. */
     private Session session;
 
     /**
-     * A receiver that has not connected yet.
+     * Creates a receiver without connecting.
      *
-     * @param key of the receiver's block
+     * @param key the configuration key of the receiver's block
      * @throws IOException as {@link #check}
      */
     KafkaReceiver(
@@ -246,7 +249,7 @@ final class KafkaReceiver implements AutoCloseable {
             ConsumerRecords<byte[], byte[]> records = poll();
             records.partitions().forEach(name -> add(name, records.records(name)));
             consumer.assignment().forEach(this::notePosition);
-            // These include the offsets that have no record.
+            // The next offsets also cover offsets that have no record.
             records.nextOffsets().forEach(this::reached);
             backlog.store();
             commit(records.partitions());
@@ -371,7 +374,8 @@ final class KafkaReceiver implements AutoCloseable {
                 long position = consumer.position(partition, Duration.ZERO);
                 offsetsOf(partition, position).readUpTo(position);
             } catch (TimeoutException unknown) {
-                // It is being looked up; a partition without a leader delays no other.
+                // The offset is still being looked up; a partition without a leader must not delay
+                // the others.
             } catch (OffsetOutOfRangeException e) {
                 // A new consumer would not know where a truncated partition diverges.
                 recover(e);
@@ -386,7 +390,10 @@ final class KafkaReceiver implements AutoCloseable {
                     .ifPresent(offset -> seek(partition, offset));
         }
 
-        /** With the latest epoch that was read, so that Kafka reports a loss before the offset. */
+        /**
+         * Seeks with the latest leader epoch that was read, so that Kafka reports data loss before
+         * the offset.
+         */
         private void seek(TopicPartition partition, long offset) {
             Optional<Integer> epoch = offsets.get(partition).position().leaderEpoch();
             consumer.seek(partition, new OffsetAndMetadata(offset, epoch, ""));

@@ -25,7 +25,7 @@ final class KafkaReceiverSettings {
     /**
      * The settings of the consumer.
      *
-     * @param key of the receiver's block
+     * @param key the configuration key of the receiver's block
      * @throws IOException or {@link IllegalArgumentException} naming a key whose value cannot be
      *     used
      */

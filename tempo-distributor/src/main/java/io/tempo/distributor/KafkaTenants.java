@@ -35,7 +35,7 @@ final class KafkaTenants {
     /**
      * Checks the keys {@code tenant} and {@code tenant_from_header}.
      *
-     * @param key of the receiver's block
+     * @param key the configuration key of the receiver's block
      * @param requiresTokens whether the clients of other receivers need a token
      * @throws IOException if a key is missing
      */
@@ -74,8 +74,8 @@ final class KafkaTenants {
     }
 
     /**
-     * What the headers of a record say about its tenant, whatever the configuration is: the ID if
-     * they name a valid one, and "" if they name none.
+     * Reads the tenant from a record's headers, regardless of the configuration: the ID if they
+     * name a valid one, and "" if they name none.
      */
     static String header(Headers headers) {
         List<String> named = new ArrayList<>();

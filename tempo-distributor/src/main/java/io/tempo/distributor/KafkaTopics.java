@@ -28,7 +28,7 @@ final class KafkaTopics {
     /**
      * Checks the topics.
      *
-     * @param key of the receiver's block
+     * @param key the configuration key of the receiver's block
      * @throws IOException naming the key, and the topic that is neither a name nor a pattern
      */
     KafkaTopics(String key, KafkaReceiverConfig config) throws IOException {

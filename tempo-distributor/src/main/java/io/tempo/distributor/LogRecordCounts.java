@@ -22,7 +22,7 @@ final class LogRecordCounts {
     private long refusedRequests;
     private long lastRefusedMillis;
 
-    /** Null until something is refused. */
+    /** The reason for the last refusal; null if there was none. */
     private String lastRefusal;
 
     LogRecordCounts(MeterRegistry registry) {

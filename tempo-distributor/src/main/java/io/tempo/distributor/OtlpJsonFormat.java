@@ -13,7 +13,7 @@ import io.tempo.distributor.format.OtlpAssembler;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** OTLP JSON. Refusals are a {@code google.rpc.Status} in JSON. */
+/** The wire format OTLP/JSON. Errors are a {@code google.rpc.Status} in JSON. */
 final class OtlpJsonFormat implements WireFormat {
 
     @Override

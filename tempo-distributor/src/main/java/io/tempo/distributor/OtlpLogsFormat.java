@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * OTLP logs, whose exceptions become spans. SDKs warn of a partial success, so records that are
- * dropped by design get a full one. Only exceptions that a limit has refused are reported.
+ * The wire format of OTLP logs, whose exceptions become spans. SDKs warn of a partial success, so
+ * records that are dropped by design get a full success. Only exceptions that a limit has refused
+ * are reported.
  */
 enum OtlpLogsFormat implements WireFormat {
     PROTOBUF,

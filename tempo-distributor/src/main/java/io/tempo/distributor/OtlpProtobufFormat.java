@@ -8,7 +8,10 @@ import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.OtlpAssembler;
 
-/** OTLP protobuf, over HTTP and gRPC. Refusals over HTTP are a {@code google.rpc.Status}. */
+/**
+ * The wire format OTLP/protobuf, over HTTP and gRPC. Errors over HTTP are a {@code
+ * google.rpc.Status}.
+ */
 final class OtlpProtobufFormat implements WireFormat {
 
     static final MediaType TYPE = MediaType.create("application", "x-protobuf");

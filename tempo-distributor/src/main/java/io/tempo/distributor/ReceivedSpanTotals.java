@@ -3,10 +3,11 @@ package io.tempo.distributor;
 import java.util.Map;
 
 /**
- * What a distributor has received since its start. Immutable.
+ * The counts of the spans that a distributor has received since its start, by tenant and service.
+ * Immutable.
  *
- * @param spans of all services, also of forgotten ones, and including refused spans
- * @param tenants by ID; each counts also its forgotten services
+ * @param spans the spans of all services, including evicted services and refused spans
+ * @param tenants the counts by tenant ID, including each tenant's evicted services
  */
 public record ReceivedSpanTotals(
         long spans, long refusedSpans, Map<String, Tenant> tenants, Map<Service, Counts> services) {
@@ -31,7 +32,10 @@ public record ReceivedSpanTotals(
 
         public static final Counts ZERO = new Counts(0, 0, 0);
 
-        /** The increase. A service that was forgotten meanwhile has begun at zero again. */
+        /**
+         * Returns the increase since earlier counts. A service that was evicted meanwhile has
+         * restarted at zero.
+         */
         public Counts since(Counts old) {
             return spans < old.spans || bytes < old.bytes || refusedSpans < old.refusedSpans
                     ? this

@@ -10,7 +10,10 @@ import io.tempo.distributor.format.OtlpAssembler;
 import java.time.Duration;
 import java.util.Optional;
 
-/** One format on one transport, connected to the distributor. Thread-safe. */
+/**
+ * Connects one wire format on one transport to the distributor: it decodes requests, passes them
+ * on, and counts them. Thread-safe.
+ */
 final class ReceiverEndpoint {
 
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(Receivers.class);
@@ -20,11 +23,11 @@ final class ReceiverEndpoint {
     private final Transport transport;
     private final WireFormat format;
 
-    /** Empty for OTLP, whose clients must retry. */
+    /** Holds rate-limited requests; empty for OTLP, whose clients must retry. */
     private final Optional<ThrottledRequestQueue> waiting;
 
     /**
-     * @param transport its label in metrics
+     * @param transport the transport's label in metrics
      */
     ReceiverEndpoint(
             Distributor distributor,
@@ -40,10 +43,10 @@ final class ReceiverEndpoint {
     }
 
     /**
-     * Refuses logs while request bodies have over half of their memory, before they take more of
-     * it.
+     * Refuses a request of logs, before it takes more memory, while request bodies use over half of
+     * theirs.
      *
-     * @throws RequestException retryable
+     * @throws RequestException a retryable one, if there is no room
      */
     void checkRoom(MemoryAccount bodies) throws RequestException {
         if (format instanceof OtlpLogsFormat && bodies.used() > bodies.limit() / 2) {
@@ -60,7 +63,7 @@ final class ReceiverEndpoint {
     /**
      * Converts a message and stores its spans.
      *
-     * @param body uncompressed, in its first {@code length} bytes
+     * @param body the uncompressed message, in its first {@code length} bytes
      * @throws RequestException as {@link WireFormat#toOtlp} and {@link Distributor#ingest}
      */
     Receipt ingest(TenantId tenant, byte[] body, int length, OtlpAssembler.Memory memory)
@@ -81,13 +84,13 @@ final class ReceiverEndpoint {
                 : distributor.ingest(tenant, request, transport);
     }
 
-    /** As {@link Distributor#receive}. */
+    /** Delegates to {@link Distributor#receive}. */
     Distributor.Push receive(TenantId tenant, WireFormat.OtlpRequest request)
             throws RequestException {
         return distributor.receive(tenant, request, transport);
     }
 
-    /** As {@link Distributor#allowance}. */
+    /** Delegates to {@link Distributor#allowance}. */
     long allowance(TenantId tenant) {
         return distributor.allowance(tenant);
     }
@@ -103,7 +106,10 @@ final class ReceiverEndpoint {
         }
     }
 
-    /** As {@link #failed(String)}, unless the client has left; returns the refusal. */
+    /**
+     * Counts a refusal like {@link #failed(String)}, unless the client has disconnected, and
+     * returns it.
+     */
     RequestException failed(RequestException refusal) {
         if (refusal.code() != Status.Code.CANCELLED) {
             failed(refusal.getMessage());

@@ -37,7 +37,10 @@ final class ReceiverServers {
                 : ListenerTls.of(receiver.key() + ".tls", tls.get());
     }
 
-    /** A server without routes. {@link HttpReceiver} applies {@code read_timeout}. */
+    /**
+     * Returns the builder of an HTTP server without routes. {@link HttpReceiver} applies {@code
+     * read_timeout}.
+     */
     static ServerBuilder http(ReceiverSpec.Http receiver, AuthGate gate) throws IOException {
         ReceiversConfig.Http config = receiver.server();
         return builder(config.endpoint(), tls(receiver, config.tls()), gate)
@@ -46,7 +49,7 @@ final class ReceiverServers {
                 .maxNumRequestsPerConnection(config.keepAlivesEnabled() ? 0 : 1);
     }
 
-    /** A server without routes. */
+    /** Returns the builder of a gRPC server without routes. */
     static ServerBuilder grpc(ReceiverSpec.Grpc receiver, AuthGate gate) throws IOException {
         ReceiversConfig.Grpc config = receiver.server();
         ServerBuilder server =

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 /** A configured receiver: where it listens, and which formats it takes. */
 sealed interface ReceiverSpec {
 
-    /** Its key below {@code distributor.receivers}. */
+    /** Returns the receiver's key below {@code distributor.receivers}. */
     String name();
 
     default String key() {
@@ -35,7 +35,7 @@ sealed interface ReceiverSpec {
     /**
      * A format of an HTTP receiver.
      *
-     * @param transport its label in metrics
+     * @param transport the transport's label in metrics
      * @param mediaType the {@code Content-Type} that selects it; null for any
      * @param path selects it by the request's path
      */

@@ -76,7 +76,10 @@ final class ServiceSpanCounts {
         return new Request(tenant, batch, true);
     }
 
-    /** For the spans of log records, of which only truncated attributes are counted here. */
+    /**
+     * Starts counting a request of log records, for which only truncated attributes are counted
+     * here.
+     */
     Request ofLogs(TenantId tenant, SpanBatch batch) {
         return new Request(tenant, batch, false);
     }

@@ -20,10 +20,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which records of a partition a Kafka receiver has stored, as it commits them. The committed
- * offset is that of the first record that is not stored, so a consumer that ignores the metadata
- * misses nothing. Both forms of the metadata are specified in {@code docs/internals/ingest.md}.
- * Immutable.
+ * The state that a Kafka receiver commits for a partition: which of its records are stored. The
+ * committed offset is that of the first record that is not stored, so a consumer that ignores the
+ * metadata misses nothing. Both forms of the metadata are specified in {@code
+ * docs/internals/ingest.md}. Immutable.
  *
  * <p>Records are divided into <em>streams</em> by a hash of their tenant header. Unlike their
  * tenant, that does not depend on the configuration. Headers with equal hashes share a stream,
@@ -45,7 +45,7 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
     /**
      * The records of a stream that are not stored.
      *
-     * @param first those from this offset on
+     * @param first the offset from which the stream's records are waiting
      * @param stored except these, in ascending order
      */
     record Waiting(long first, List<Long> stored) {}
@@ -85,7 +85,7 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
         return new OffsetAndMetadata(next, leaderEpoch, "");
     }
 
-    /** The same records, with another epoch. */
+    /** Returns a copy with another leader epoch. */
     TenantCommit withEpoch(Optional<Integer> epoch) {
         return new TenantCommit(next, epoch, waiting);
     }
@@ -108,7 +108,7 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
         return new TenantCommit(Math.min(next, end), intact.leaderEpoch(), before);
     }
 
-    /** What to commit. */
+    /** Returns the offset and metadata to commit to Kafka. */
     OffsetAndMetadata toMetadata() {
         long base = offset();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -54,7 +54,7 @@ final class TenantOffsets {
     /** The last value of {@link #next} whose leader epoch was told. */
     private OffsetAndMetadata lastTold;
 
-    /** No stream waits from an earlier offset. */
+    /** A lower bound on the offsets at which streams are waiting. */
     private long base;
 
     /** The last record for which the metadata had no room. */
@@ -72,16 +72,16 @@ final class TenantOffsets {
     private final class Stream {
         final int id;
 
-        /** Its records in the backlog. */
+        /** The offsets of the stream's records in the backlog. */
         final NavigableSet<Long> queued = new TreeSet<>();
 
-        /** Its stored records from {@link #first} on. */
+        /** The offsets of the stream's stored records, from {@link #first} on. */
         final NavigableSet<Long> stored = new TreeSet<>();
 
         /** The offset from which its records were passed over. */
         long behind = NONE;
 
-        /** Of the record that was read last. */
+        /** The tenant of the record that was read last. */
         Optional<TenantId> tenant = Optional.empty();
 
         /** The metadata that {@link #stored} takes, and that attempts have reserved. */
@@ -172,9 +172,9 @@ final class TenantOffsets {
     }
 
     /**
-     * Resumes at a commit. The consumer must read on at its {@link TenantCommit#next}.
+     * Resumes at a commit. The consumer must continue at its {@link TenantCommit#next}.
      *
-     * @param maxMetadataLength of a commit, in characters
+     * @param maxMetadataLength the length limit of a commit's metadata, in characters
      */
     TenantOffsets(int maxMetadataLength, TenantCommit commit) {
         maxBytes = TenantCommit.bytesIn(maxMetadataLength);
@@ -284,11 +284,11 @@ final class TenantOffsets {
     }
 
     /**
-     * Gives up the records that Kafka has deleted, except those in the backlog. The consumer must
-     * then seek to {@link #position}.
+     * Skips the records that Kafka has deleted, except those in the backlog. The consumer must then
+     * seek to {@link #position}.
      *
      * @param oldest the first offset that Kafka has
-     * @return the first offset that was given up; {@code oldest} or more if there is none
+     * @return the first offset that was skipped; {@code oldest} or more if there is none
      */
     long skipTo(long oldest) {
         long lostFrom = next;
@@ -319,7 +319,7 @@ final class TenantOffsets {
     }
 
     /**
-     * Where the consumer must seek now; empty if it reads on.
+     * Returns the offset to which the consumer must seek now; empty if it just continues.
      *
      * @param isDrained whether a tenant's backlog is empty
      * @param atEnd whether the consumer has reached the end of the partition
@@ -363,7 +363,7 @@ final class TenantOffsets {
         return streams.values().stream().anyMatch(stream -> !stream.queued.isEmpty());
     }
 
-    /** Which records are stored. */
+    /** Returns which records have been stored. */
     TenantCommit stored() {
         SortedMap<Integer, TenantCommit.Waiting> waiting = new TreeMap<>();
         for (Stream stream : streams.values()) {
@@ -375,7 +375,7 @@ final class TenantOffsets {
         return new TenantCommit(next, position().leaderEpoch(), waiting);
     }
 
-    /** What to commit. */
+    /** Returns the offset and metadata to commit to Kafka. */
     OffsetAndMetadata toCommit() {
         TenantCommit commit = stored();
         base = commit.offset();

@@ -26,7 +26,7 @@ final class ThrottledRequestQueue {
     private final MemoryAccount memory;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    /** Guarded by this. */
+    /** The bytes of each tenant's waiting requests. Guarded by this. */
     private final Map<TenantId, Long> bytesByTenant = new HashMap<>();
 
     ThrottledRequestQueue(long memoryBytes) {

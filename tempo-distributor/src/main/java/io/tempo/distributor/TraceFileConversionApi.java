@@ -57,7 +57,7 @@ public final class TraceFileConversionApi implements HttpService {
     /**
      * Adds the route.
      *
-     * @param memory for all files and answers at a time
+     * @param memory the memory for all files and responses in progress
      */
     public static void register(ServerBuilder server, String apiPrefix, MemoryAccount memory) {
         server.route()

@@ -26,7 +26,7 @@ final class UnsupportedSignalHandler {
 
     private UnsupportedSignalHandler() {}
 
-    /** Empty if the request is not such an export. */
+    /** Returns the response to an export of metrics or logs; empty for any other request. */
     static Optional<HttpResponse> answer(RequestHeaders request, Distributor distributor) {
         String path = request.path();
         String aboutLogs = distributor.takesLogs() ? LOGS_ARE_ELSEWHERE : LOGS_ARE_OFF;

@@ -42,8 +42,8 @@ interface WireFormat {
      * An encoded {@code ExportTraceServiceRequest}: the first {@code length} bytes.
      *
      * @param discarded spans that the conversion left out
-     * @param droppedRecords of a request of logs, the records that have given no span
-     * @param loggingServices of a request of logs, the names of its services
+     * @param droppedRecords for a request of logs, the records that did not become a span
+     * @param loggingServices for a request of logs, the names of its services
      */
     record OtlpRequest(
             byte[] bytes,
@@ -62,7 +62,7 @@ interface WireFormat {
     }
 
     /**
-     * An answer to a client.
+     * An encoded response to a client.
      *
      * @param httpStatus unused over gRPC, as is {@code type}
      */

@@ -9,7 +9,8 @@ import io.tempo.distributor.format.SpanDecoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A format of Zipkin or Jaeger. Their clients take 202 for success, and refusals as plain text.
+ * A wire format of Zipkin or Jaeger, which is converted to OTLP. Their clients expect 202 for
+ * success, and errors as plain text.
  *
  * @param explains whether a success may have a text that says which spans were discarded. Over gRPC
  *     it must be an empty message.

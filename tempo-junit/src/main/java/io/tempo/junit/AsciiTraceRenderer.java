@@ -19,7 +19,10 @@ final class AsciiTraceRenderer {
     private static final int BAR_WIDTH = 24;
     private static final int MAX_SPANS = 50;
 
-    /** A span, and how many equal siblings in a row it stands for. */
+    /**
+     * A line of the drawing: a span, and the number of consecutive equal siblings that it
+     * represents.
+     */
     private record Row(Span span, int depth, int count) {}
 
     private AsciiTraceRenderer() {}

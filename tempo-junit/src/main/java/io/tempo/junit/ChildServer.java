@@ -19,7 +19,9 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The embedded {@code tempo.jar} in a child process, on free ports and in a temporary folder. */
+/**
+ * Runs the embedded {@code tempo.jar} in a child process, on free ports and in a temporary folder.
+ */
 final class ChildServer {
 
     private static final long START_SECONDS = 120;
@@ -72,7 +74,7 @@ final class ChildServer {
                         .directory(folder.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log().toFile());
-        // These may attach an agent, which would trace Tempo into itself.
+        // These variables may attach an agent, which would make Tempo trace into itself.
         List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
                 .forEach(builder.environment()::remove);
         process = builder.start();
@@ -189,7 +191,7 @@ final class ChildServer {
         try (Stream<Path> files = Files.walk(folder)) {
             files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
         } catch (IOException | UncheckedIOException gone) {
-            // It was deleted after a failed start.
+            // The folder was already deleted after a failed start.
         }
     }
 

@@ -9,7 +9,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What the spans of a test have in the field that a condition names. */
+/**
+ * Finds the values that a test's spans have in the field that a condition names, for failure
+ * messages.
+ */
 final class FoundValues {
 
     private static final int MAX_TRACES = 50;

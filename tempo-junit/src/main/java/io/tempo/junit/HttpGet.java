@@ -19,10 +19,11 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * The answer to a GET over a plain socket (RFC 9112). An agent in the test's JVM instruments both
- * of Java's HTTP clients, and the test would then find the extension's own requests.
+ * Sends a GET request over a plain socket (RFC 9112), and holds its response. An agent in the
+ * test's JVM instruments both of Java's HTTP clients, so with these the test would find the
+ * extension's own requests.
  *
- * @param headers by their names in lower case
+ * @param headers the headers, by their lower-case names
  */
 record HttpGet(int status, Map<String, String> headers, String body) {
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A value of a JSON answer (RFC 8259). A library would land on the user's class path. Protobuf's
- * JSON omits empty fields, so a missing value reads as empty.
+ * A minimal JSON value and parser (RFC 8259), which keeps a JSON library off the user's class path.
+ * Protobuf's JSON omits empty fields, so a missing value reads as empty.
  *
  * @param value a map or list of {@code JsonValue}; the text of a string, number or literal; or null
  */

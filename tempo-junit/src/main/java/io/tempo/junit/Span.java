@@ -19,7 +19,7 @@ import java.util.Map;
  * @param statusMessage empty if there is none
  * @param start when it began
  * @param duration from its start to its end
- * @param attributes of the span
+ * @param attributes the span's own attributes
  * @param resource the attributes of its resource
  * @param events in the order in which they were sent
  */

@@ -29,7 +29,7 @@ final class TempoConnection {
     /**
      * A trace that a search found.
      *
-     * @param spanCount of the whole trace
+     * @param spanCount the number of spans in the whole trace
      */
     record Found(Instant start, long spanCount) {}
 
@@ -38,7 +38,7 @@ final class TempoConnection {
     private final URI otlpGrpc;
     private final Instant created = Instant.now();
 
-    /** Guarded by this. */
+    /** The traces that were fetched so far. Guarded by this. */
     private final Map<String, Seen> seen = new HashMap<>();
 
     TempoConnection(URI api, URI otlpHttp, URI otlpGrpc) {
@@ -47,7 +47,7 @@ final class TempoConnection {
         this.otlpGrpc = base(otlpGrpc);
     }
 
-    /** Without a last slash or the path of OTLP. */
+    /** Returns a URL without its trailing slash or OTLP path. */
     private static URI base(URI uri) {
         if (uri.getHost() == null || !String.valueOf(uri.getScheme()).matches("https?")) {
             throw new IllegalArgumentException(
@@ -56,7 +56,7 @@ final class TempoConnection {
         return URI.create(uri.toString().replaceFirst("(/v1/traces)?/?$", ""));
     }
 
-    /** No test that uses this Tempo began earlier. */
+    /** Returns when this connection was created. No test that uses it began earlier. */
     Instant created() {
         return created;
     }

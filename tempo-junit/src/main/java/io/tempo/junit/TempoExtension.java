@@ -26,7 +26,7 @@ public final class TempoExtension implements BeforeAllCallback, BeforeEachCallba
 
     private final Supplier<TempoConnection> connection;
 
-    /** Null until JUnit calls the extension. */
+    /** The current test's scope; null until JUnit calls the extension. */
     private volatile TestScope scope;
 
     private TempoExtension(Supplier<TempoConnection> connection) {
@@ -45,7 +45,7 @@ public final class TempoExtension implements BeforeAllCallback, BeforeEachCallba
     /**
      * Uses a running Tempo that receives OTLP on the standard ports of the same host.
      *
-     * @param api its HTTP API, such as {@code http://localhost:3200}
+     * @param api the URL of Tempo's HTTP API, such as {@code http://localhost:3200}
      */
     public static TempoExtension connect(URI api) {
         String host = api.getScheme() + "://" + api.getHost();

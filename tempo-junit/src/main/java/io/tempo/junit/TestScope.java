@@ -16,13 +16,13 @@ final class TestScope {
 
     private final TempoConnection connection;
 
-    /** Span ids by trace id. */
+    /** The IDs of the spans that existed before the test, by trace ID. */
     private final Map<String, Set<String>> earlier;
 
-    /** In whole milliseconds, as the clocks of some SDKs are. */
+    /** When the test began, truncated to milliseconds like the clocks of some SDKs. */
     private final Instant began;
 
-    /** Begins now. */
+    /** Creates the scope of a test that begins now. */
     TestScope(TempoConnection connection) {
         this.connection = connection;
         this.earlier = connection.spanIds();
@@ -49,7 +49,7 @@ final class TestScope {
         return ids;
     }
 
-    /** For a trace that began before the test: runs the query again, on the test's spans alone. */
+    /** Runs the query again on only the test's spans of a trace that began before the test. */
     private boolean ownSpansMatch(String traceId, TempoConnection.Found found, String query) {
         List<Span> own = trace(traceId).spans();
         if (own.isEmpty() || own.size() >= found.spanCount()) {

@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The traces of a tenant that got spans in the last minute, recorded only while views are opened.
- * Moments are milliseconds that never go back from one call to the next. Not thread-safe.
+ * Records which of a tenant's traces received spans in the last minute, but only while views are
+ * being opened. Moments are milliseconds that never decrease from one call to the next. Not
+ * thread-safe.
  */
 final class ArrivalLog {
 
@@ -40,7 +41,7 @@ final class ArrivalLog {
         this.most = most;
     }
 
-    /** A view was opened: records arrivals for the next minute. */
+    /** Records arrivals for the next minute. It is called when a view is opened. */
     void watch(long moment) {
         if (moment > watchedUntil) {
             size = 0;

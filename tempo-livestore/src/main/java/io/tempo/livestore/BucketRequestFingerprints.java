@@ -55,10 +55,10 @@ final class BucketRequestFingerprints {
     private record Stored(String key, String tenant, UUID incarnation) {}
 
     /**
-     * The lists of a store.
+     * Creates the reader and writer of the lists in a store.
      *
      * @param parallelism requests to the store at a time
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      */
     BucketRequestFingerprints(ObjectStore store, int parallelism, LongSupplier nanoTime) {
         this.store = store;
@@ -140,7 +140,7 @@ final class BucketRequestFingerprints {
                 });
     }
 
-    /** Oldest first. Skips the objects of other programs. */
+    /** Lists the stored lists, oldest first. Skips the objects of other programs. */
     private List<Stored> list(String prefix, Predicate<Stored> wanted) throws IOException {
         List<ObjectInfo> objects = new ArrayList<>(store.list(prefix));
         objects.sort(Comparator.comparing(ObjectInfo::modified));

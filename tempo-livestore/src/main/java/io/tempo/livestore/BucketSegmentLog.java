@@ -15,8 +15,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * A segment's share of the log in the bucket. It has the {@link SegmentRecord}s of a local log, and
- * finally a {@link #COMMIT}.
+ * A segment's part of the write-ahead log in the bucket. It has the same {@link SegmentRecord}s as
+ * a local log, followed by a {@link #COMMIT}.
  *
  * <p>The live store's syncs do nothing here: the instance waits for the log before it acknowledges.
  */
@@ -35,7 +35,7 @@ record BucketSegmentLog(
      */
     static final byte COMMIT = 64;
 
-    /** Gives the heads of a tenant their logs. */
+    /** Creates the logs for a tenant's head segments. */
     record Heads(BucketLog log, TenantId tenant, RequestFingerprintFiles requestFiles)
             implements Source {
         @Override

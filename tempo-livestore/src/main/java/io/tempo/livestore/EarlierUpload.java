@@ -10,8 +10,9 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * What has become of an earlier upload under the id of a local block. After a volume's snapshot was
- * restored, the stored block can have more spans than the local one, or be merged or redacted.
+ * The state of an earlier upload with the same ID as a local block. After a volume's snapshot was
+ * restored, the stored block can have more spans than the local one, or have been merged or
+ * redacted.
  */
 enum EarlierUpload {
     NONE,

@@ -37,12 +37,12 @@ final class FinishedLogCleaner {
         this.files = files;
     }
 
-    /** A segment is going to be read from its log. */
+    /** Records that a segment is about to be replayed from its log. */
     void awaitReplay(UUID segment) {
         notReplayed.add(segment);
     }
 
-    /** A segment has been replayed and is one of its tenant's cut segments. */
+    /** Records that a segment has been replayed, and is now one of its tenant's cut segments. */
     void replayed(UUID segment) {
         notReplayed.remove(segment);
     }

@@ -21,7 +21,7 @@ final class FlushedBlocks {
     private final Duration keptAfterCopy;
     private final LongSupplier nanoTime;
 
-    /** Oldest first. Guarded by itself, as is {@link #changes}. */
+    /** The flushed blocks, oldest first. Its lock guards it and {@link #changes}. */
     private final SequencedMap<UUID, Flush> blocks = new LinkedHashMap<>();
 
     private long changes;
@@ -36,7 +36,7 @@ final class FlushedBlocks {
      * An empty list.
      *
      * @param keptAfterCopy how long other instances may take to list a new block
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      */
     FlushedBlocks(
             ObjectStore store, UUID incarnation, Duration keptAfterCopy, LongSupplier nanoTime) {

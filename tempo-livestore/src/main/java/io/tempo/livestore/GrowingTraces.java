@@ -6,13 +6,16 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Tells how long the traces of a segment are likely to get more spans. A trace grows until it has
- * been idle for {@code max_trace_idle}, or active for {@code max_trace_live}. Times are unix
+ * Estimates how long the traces of a segment will keep receiving spans. A trace grows until it has
+ * been idle for {@code max_trace_idle}, or active for {@code max_trace_live}. Times are Unix
  * milliseconds. Guarded by the tenant's lock.
  */
 final class GrowingTraces {
 
-    /** By the ordinal of the trace: when its first span after a pause came, and when its last. */
+    /**
+     * For each trace, by ordinal: when its first span after a pause arrived, and when its last one
+     * did.
+     */
     private long[] activeSince = {};
 
     private long[] lastSeen = {};

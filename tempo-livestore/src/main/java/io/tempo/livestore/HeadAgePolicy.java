@@ -12,7 +12,7 @@ import java.time.Instant;
  * and are found meanwhile.
  *
  * @param configured {@code max_block_duration}
- * @param tenants how many have recent data
+ * @param tenants the number of tenants with recent data
  */
 record HeadAgePolicy(Duration configured, int tenants) {
 

@@ -17,14 +17,17 @@ final class HeadSizePolicy {
     /** A head is full when its spans use this fraction of the memory that it may hold. */
     private static final double USED_PART = 0.65;
 
-    /** It begins with up to this fraction: more than it will use, as the mix of spans varies. */
+    /**
+     * A new head is allocated up to this fraction. That is more than it will use, since the mix of
+     * spans varies.
+     */
     private static final double ROOM_PART = 0.68;
 
-    /** It begins with at most this multiple of a full segment's size. */
+    /** A new head is allocated at most this multiple of a full segment's size. */
     private static final double GROWTH = 1.05;
 
     /**
-     * After a head that was cut for its age, it begins with this multiple of that one's size, since
+     * After a head was cut for its age, the next is allocated this multiple of its size, since
      * further spans of its traces arrive after the cut.
      */
     private static final double GROWTH_BY_AGE = 1.25;
@@ -32,10 +35,14 @@ final class HeadSizePolicy {
     /** Smaller columns grow cheaply, and thousands of tenants may have such heads. */
     private static final long LEAST_PLANNED_BYTES = 4 << 20;
 
-    /** It is cut when its traces are expected to fill this much of it; the rest is a margin. */
+    /**
+     * A head is cut when its traces are expected to fill this share of it; the rest is a margin.
+     */
     private static final double EXPECTED_FILL = 0.85;
 
-    /** It is never cut below this, since its traces may be smaller than the previous ones. */
+    /**
+     * A head is never cut below this share, since its traces may be smaller than the previous ones.
+     */
     private static final double LEAST_FILL = 0.2;
 
     private final long maxBlockBytes;
@@ -44,7 +51,8 @@ final class HeadSizePolicy {
     private double fillPerTrace;
 
     /**
-     * Of the last closed segment, if it was large. Partly received traces have other proportions.
+     * The column sizes of the last closed segment, if it was large. Partly received traces have
+     * other proportions.
      */
     private Optional<ColumnSizes> proportions = Optional.empty();
 

@@ -10,8 +10,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Refuses requests that the heap has no room for: of one tenant too many, of the largest tenants
- * when memory is short, and of all when the block list has outgrown its share. Thread-safe.
+ * Refuses ingest requests that the heap has no room for: those of a tenant beyond the limit on
+ * tenants, those of the largest tenants when memory is short, and all when the block list has
+ * outgrown its share. Thread-safe.
  */
 final class IngestAdmissionControl {
 

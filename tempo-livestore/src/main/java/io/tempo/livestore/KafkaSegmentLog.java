@@ -11,8 +11,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * A section of the span log, for one tenant. All segments that are begun while it is read share it.
- * It is written by others and kept by Kafka, so there is nothing to append, to sync or to delete.
+ * The log of a tenant's segments in Kafka mode: a section of the span log, which all segments that
+ * begin while it is read share. Distributors write it and Kafka keeps it, so there is nothing to
+ * append, sync or delete.
  *
  * @param storedBlock the block in object storage that its spans will be in
  */

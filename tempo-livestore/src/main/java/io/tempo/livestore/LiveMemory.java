@@ -8,10 +8,13 @@ final class LiveMemory {
     /** However small the limit is, so much overhead does not stop the store. */
     private static final long MIN_OVERHEAD_LIMIT = 16 << 20;
 
-    /** Of the limit, for heads and draining segments. */
+    /** The share of the limit that heads and draining segments may use. */
     static final double OPEN_SHARE = 0.56;
 
-    /** More would take the place of caches, and the block of a large segment is as quick to read. */
+    /**
+     * The limit on retained columns. More would displace caches, and a large segment's block is
+     * just as quick to read.
+     */
     private static final long MAX_RETAINED_BYTES = 32 << 20;
 
     private final long limit;

@@ -22,7 +22,7 @@ sealed interface LiveStoreMode {
      */
     boolean releases(LocalBlock block, Instant oldest, Instant now);
 
-    /** Where the heads of a tenant are logged. */
+    /** Returns the source of the write-ahead logs for a tenant's head segments. */
     default SegmentLog.Source logs(TenantId tenant, LocalSegmentLog.Files local) {
         return local;
     }
@@ -34,7 +34,7 @@ sealed interface LiveStoreMode {
     /** Called when a block is published, before its segment counts as stored. */
     default void published(TenantId tenant, UUID block) {}
 
-    /** A single process. */
+    /** The mode of a single process without replicas. */
     record Alone() implements LiveStoreMode {
         @Override
         public boolean purges(LocalBlock block) {
@@ -47,7 +47,7 @@ sealed interface LiveStoreMode {
         }
     }
 
-    /** An instance among peers. */
+    /** The modes of a replica. */
     sealed interface AmongPeers extends LiveStoreMode {
 
         /** A block stays at least this long after its copy, until all instances have listed it. */

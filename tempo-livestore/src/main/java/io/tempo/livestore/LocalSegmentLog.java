@@ -26,7 +26,7 @@ final class LocalSegmentLog implements SegmentLog {
     private final UUID blockId;
     private final Path path;
 
-    /** Null for a log of an earlier process, which is complete. */
+    /** Appends to the log; null for the log of an earlier process, which is complete. */
     private final WalWriter writer;
 
     private final FinishedLogCleaner finished;
@@ -58,7 +58,7 @@ final class LocalSegmentLog implements SegmentLog {
     /**
      * The files of a tenant's logs.
      *
-     * @param directory where they are
+     * @param directory the directory of the log files
      * @param finished deletes them
      */
     record Files(

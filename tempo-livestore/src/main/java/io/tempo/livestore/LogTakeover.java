@@ -63,7 +63,7 @@ import java.util.stream.Collectors;
  *
  * Every step can be repeated, also by several instances at once. They never write the same file, so
  * their versions and configurations may differ. Downloads and uploaded blocks are kept from one
- * attempt to the next. {@link FormerMemberCleaner} deletes the log. For one thread.
+ * attempt to the next. {@link FormerMemberCleaner} deletes the log. Not thread-safe.
  *
  * <p>If several members take over at once, each builds blocks, but only the one that finishes first
  * publishes them.
@@ -90,7 +90,7 @@ final class LogTakeover {
     /** The blocks that attempts have uploaded, by the segment that each replaces. */
     private final Map<UUID, BlockMeta> uploaded = new ConcurrentHashMap<>();
 
-    // Of the current attempt.
+    // The state of the current attempt.
     private SealedLog log;
     private LiveMemory memory;
     private boolean abandoned;
@@ -153,7 +153,7 @@ final class LogTakeover {
     }
 
     /**
-     * A takeover that has not begun.
+     * Creates a takeover without starting it.
      *
      * @param scratch a directory for the downloads
      * @param parallelism requests to the store at a time
@@ -177,7 +177,7 @@ final class LogTakeover {
     }
 
     /**
-     * Makes an attempt, and returns when the log's spans are in published blocks.
+     * Attempts the takeover, and returns once the log's spans are in published blocks.
      *
      * @param account is charged for downloads and segments, so that ingestion yields to them
      */
@@ -206,8 +206,9 @@ final class LogTakeover {
     }
 
     /**
-     * A retry is the last chance of lost spans. No list has those of a damaged object, but one may
-     * have those of a lost block, or of what only this attempt has given up.
+     * Returns whether a list of requests may include lost spans, whose only remedy is a client's
+     * retry. No list has those of a damaged object, but one may have those of a lost block, or
+     * those that only this attempt has given up.
      */
     private boolean mayListLostSpans() throws IOException {
         return !lost.isEmpty()
@@ -288,7 +289,10 @@ final class LogTakeover {
         return Math.clamp(memory.limit() / SMALL_REBUILD_BYTES, 1, parallelism);
     }
 
-    /** At least one, even without room: answers are partial until the takeover ends. */
+    /**
+     * Returns how many large segments to rebuild at once. It is at least one, even without free
+     * memory, since query results are partial until the takeover ends.
+     */
     private int largeSegmentsAtOnce() {
         int most = settings.maxWriters();
         while (most > 1 && memory.isNearlyFullWith(most * settings.maxHeadMemoryBytes())) {

@@ -21,7 +21,7 @@ final class OversizedLogConverter {
     private final Replay replay;
     private final Replay.LogFile file;
 
-    /** Where the ranges end that are still to be read, ascending. The last one has no end. */
+    /** The ends of the ID ranges that remain to be read, ascending. The last range has no end. */
     private final Deque<TraceId> ends = new ArrayDeque<>();
 
     /** The first ID of the next range; null once all are read. */

@@ -39,9 +39,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The live store of an instance among peers. Other instances query it as one partition, numbered by
- * its incarnation. With {@code peers.log: bucket}, each incarnation has a {@link LiveStore} of its
- * own, whose files are only a cache. Thread-safe.
+ * The live store of a replica. Other replicas query it as one partition, numbered by its
+ * incarnation. With {@code peers.log: bucket}, each incarnation has its own {@link LiveStore},
+ * whose files are only a cache. Thread-safe.
  */
 public final class PeerLiveStore
         implements PeerLocalSpans, SpanSink, RecentPartitions, AutoCloseable {
@@ -70,7 +70,7 @@ public final class PeerLiveStore
     /** Takeovers that have begun. For the thread of takeovers. */
     private final Map<UUID, LogTakeover> attempts = new HashMap<>();
 
-    /** Null before the first incarnation. */
+    /** The current incarnation; null before the first. */
     private volatile Incarnation current;
 
     /**
@@ -78,11 +78,11 @@ public final class PeerLiveStore
      *
      * @param scratch a directory that only this object uses; emptied at start
      * @param keptAfterCopy how long other instances may take to list a new block
-     * @param pacing of the log in the bucket
+     * @param pacing the write scheduling of the log in the bucket
      * @param drainTime how long a shutdown waits for its blocks
-     * @param parallelRequests of a takeover to the object store
+     * @param parallelRequests a takeover's concurrent requests to the object store
      * @param timers false if a test calls the periodic tasks
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      */
     public record Options(
             PeersConfig.Log log,
@@ -112,7 +112,7 @@ public final class PeerLiveStore
     private record Incarnation(
             UUID id, LiveStore store, FlushedBlocks flushed, Optional<BucketLog> log) {}
 
-    /** A store that takes spans after {@link #begin}. */
+    /** Creates a store, which accepts spans after {@link #begin}. */
     public PeerLiveStore(
             LiveStoreSettings settings,
             TenantPolicy policy,

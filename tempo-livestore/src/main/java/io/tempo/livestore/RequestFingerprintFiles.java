@@ -48,7 +48,7 @@ final class RequestFingerprintFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(RequestFingerprintFiles.class);
 
-    /** Takes the stored parts of requests. */
+    /** Receives the stored parts of requests. */
     interface Listener {
         void stored(TenantId tenant, RequestPart part, long arrivalMillis);
 

@@ -15,7 +15,7 @@ final class RetainedColumns {
 
     private record Entry(UUID segment, long bytes, List<View> views) {}
 
-    /** Oldest first. */
+    /** The retained columns, oldest first. */
     private final Deque<Entry> entries = new ArrayDeque<>();
 
     private volatile long bytes;

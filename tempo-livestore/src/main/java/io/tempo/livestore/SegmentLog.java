@@ -15,13 +15,13 @@ import java.util.function.Supplier;
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
  * log, its records in the log in the bucket, or a section of the span log. Appends are guarded by
- * the tenant's lock; all else is thread-safe. Only an {@link LocalSegmentLog} has a file to sync,
+ * the tenant's lock; all else is thread-safe. Only a {@link LocalSegmentLog} has a file to sync,
  * close and delete.
  */
 sealed interface SegmentLog
         permits LocalSegmentLog, KafkaSegmentLog, BucketSegmentLog, SegmentLog.Sealed {
 
-    /** Gives the heads of one tenant their logs. Thread-safe. */
+    /** Creates the logs for one tenant's head segments. Thread-safe. */
     sealed interface Source permits LocalSegmentLog.Files, KafkaSegmentLog, BucketSegmentLog.Heads {
 
         /**
@@ -34,7 +34,7 @@ sealed interface SegmentLog
         /**
          * The size in bytes from which an idle trace is remembered.
          *
-         * @param mostBytes that a trace may have; 0 for no limit
+         * @param mostBytes the size limit of a trace; 0 for no limit
          */
         default long largeTraceBytes(long mostBytes) {
             return Long.MAX_VALUE;
@@ -51,7 +51,7 @@ sealed interface SegmentLog
      *
      * @param spans their ordinals, ascending
      * @param part the same spans in the request as it was received; only some logs need it
-     * @return where they end, for {@link #sync(long)}
+     * @return the log position after these spans, for {@link #sync(long)}
      * @throws IOException if they cannot be written; nothing was appended then
      */
     long append(

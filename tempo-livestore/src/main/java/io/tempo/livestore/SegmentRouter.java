@@ -6,7 +6,10 @@ import io.tempo.core.otlp.SpanBatch;
 import java.util.Arrays;
 import java.util.List;
 
-/** Divides a request among open segments. Costs a look-up per span and draining segment. */
+/**
+ * Divides a request's spans among the open segments. It costs one lookup per span and draining
+ * segment.
+ */
 final class SegmentRouter {
 
     private SegmentRouter() {}

@@ -32,7 +32,10 @@ final class SegmentSlices {
     /** The interval at which SDKs export. The open slice has the traces of one or two of these. */
     private static final long SLICE_MILLIS = 5_000;
 
-    /** Fewer spans are summarized in a moment, and their traces should not be split for it. */
+    /**
+     * The minimum size of a slice. Fewer spans are summarized quickly, and not worth splitting
+     * their traces.
+     */
     private static final int LEAST_SPANS = 5_000;
 
     /** Each slice repeats the names of its operations, and adds work to every job. */
@@ -212,7 +215,7 @@ final class SegmentSlices {
         private final State state;
         private final Supplier<Content> content = Suppliers.memoize(this::findContent);
 
-        /** Its traces, the number of their spans, and the last of these. */
+        /** The content of a slice: its traces, the number of their spans, and the last of these. */
         private record Content(BitSet traces, int spans, int lastSpan) {}
 
         Slice(SpanColumns columns, Cut from, Cut to, State state, long latestStartNanos) {

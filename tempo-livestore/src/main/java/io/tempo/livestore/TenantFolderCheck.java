@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds out whether a file system can give a tenant a folder of its own. Those of Windows and macOS
- * ignore case, and the former also reserve some names. An id that is suspicious is tried out, since
- * any of them can be mounted anywhere.
+ * Checks whether a file system can give a tenant its own folder. Those of Windows and macOS ignore
+ * case, and the former also reserve some names. A suspicious ID is tested on the actual file
+ * system, since any of them can be mounted anywhere.
  */
 final class TenantFolderCheck {
 

@@ -23,7 +23,9 @@ final class UnflushedDataAge {
         this.measuredNanos = nanoTime.getAsLong();
     }
 
-    /** An upper bound, which is too high by at most the time between two calls. */
+    /**
+     * Returns an upper bound on the age, which is too high by at most the time between two calls.
+     */
     synchronized Duration of(LiveStore store) {
         long now = nanoTime.getAsLong();
         Map<UUID, Long> unstored = new HashMap<>();

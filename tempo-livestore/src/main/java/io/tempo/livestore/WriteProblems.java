@@ -9,10 +9,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** Why spans cannot be stored at present, for the status pages. Thread-safe. */
+/** Tracks why spans currently cannot be stored, for the status pages. Thread-safe. */
 final class WriteProblems {
 
-    /** A step on the way of a span. */
+    /** A stage of storing a span, in which a problem can occur. */
     enum Step {
         FOLDER("the folder of the write-ahead log cannot be used"),
         LOG("spans are refused"),

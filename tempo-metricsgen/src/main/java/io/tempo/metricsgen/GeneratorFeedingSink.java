@@ -43,7 +43,10 @@ public final class GeneratorFeedingSink implements SpanSink, AutoCloseable {
                     UsableProcessors.count(),
                     Thread.ofPlatform().daemon().name("metrics-generator-", 0).factory());
 
-    /** A tenant is here as long as it has one task, which is queued or running. Guards itself. */
+    /**
+     * The tenants that have a queued or running task, of which each has at most one. The map is its
+     * own lock.
+     */
     private final Map<TenantId, Backlog> backlogs = new HashMap<>();
 
     private boolean closed;
@@ -107,7 +110,7 @@ public final class GeneratorFeedingSink implements SpanSink, AutoCloseable {
                 tenant);
     }
 
-    /** One request at a time, so that tenants take turns. */
+    /** Schedules only a tenant's oldest request, so that tenants take turns. */
     private void scheduleOldest(TenantId tenant, Backlog backlog) {
         SpanBatch oldest = backlog.requests.element().batch();
         threads.execute(() -> process(tenant, oldest, backlog));

@@ -56,7 +56,10 @@ public final class MetricsGenerator implements AutoCloseable {
     private final MetricsGeneratorConfig config;
     private final boolean multitenant;
 
-    /** By identity of the limits: most tenants have the defaults, and share one object. */
+    /**
+     * Caches settings by the identity of the limits: most tenants have the defaults, and share one
+     * object.
+     */
     private final LoadingCache<OverrideLimits, GeneratorSettings> settings;
 
     private final Overrides overrides;
@@ -98,7 +101,7 @@ public final class MetricsGenerator implements AutoCloseable {
      * Creates a generator that is idle until {@link #start}.
      *
      * @param sinks empty if series are only scraped
-     * @param memory for all series
+     * @param memory the memory for all series
      */
     public MetricsGenerator(
             Config config,
@@ -181,7 +184,7 @@ public final class MetricsGenerator implements AutoCloseable {
     public void add(TenantId tenant, SpanBatch batch) {
         Optional<TenantGenerator> generator = generator(tenant, batch.spanCount());
         while (generator.isPresent() && !generator.get().add(batch, clock.millis())) {
-            // It was closed as idle just now.
+            // The generator was just closed for being idle.
             tenants.remove(tenant, generator.get());
             generator = generator(tenant, batch.spanCount());
         }
@@ -216,7 +219,7 @@ public final class MetricsGenerator implements AutoCloseable {
         return Optional.ofNullable(begun);
     }
 
-    /** Null if the tenant's sink cannot be opened now. */
+    /** Creates a tenant's generator; null if its sink cannot be opened now. */
     private TenantGenerator begin(TenantId tenant, long now) {
         Optional<SampleSink> sink = Optional.empty();
         if (sinks.isPresent()) {

@@ -30,10 +30,10 @@ final class TenantGenerator {
     private final Optional<SampleSink> sink;
     private final TenantMetrics metrics;
 
-    /** Null before the first {@link #configure}. */
+    /** The current settings; null before the first {@link #configure}. */
     private GeneratorSettings settings;
 
-    /** Null if no processor is enabled. */
+    /** The tenant's processors; null if none is enabled. */
     private TenantProcessors processors;
 
     /** Why the settings are invalid; "" if they are valid. */

@@ -29,8 +29,8 @@ final class BlockConversion {
 
     /**
      * @param config the sizes of row groups and bloom filters
-     * @param version of the new blocks; null to keep each block's own
-     * @param columns of the new blocks; null to keep each block's own
+     * @param version the format version of the new blocks; null to keep each block's own
+     * @param columns the dedicated columns of the new blocks; null to keep each block's own
      */
     BlockConversion(
             BlockStore store,
@@ -89,7 +89,7 @@ final class BlockConversion {
         return written;
     }
 
-    /** Writes everything but the meta. */
+    /** Writes all objects of the new block except {@code meta.json}. */
     private BlockMeta write(StoredBlock block, BlockStore to)
             throws IOException, CommandFailedException {
         BlockMeta meta = block.meta(store);

@@ -35,7 +35,7 @@ final class BlockSelectionOptions {
             description = "only this tenant's blocks (default: all tenants)")
     private String tenant;
 
-    /** All blocks, the compacted ones too. */
+    /** Returns all selected blocks, including compacted ones. */
     List<StoredBlock> all(CommandStorage storage) throws IOException, CommandFailedException {
         List<StoredBlock> blocks = new ArrayList<>();
         for (TenantId owner : tenants(storage)) {
@@ -69,7 +69,7 @@ final class BlockSelectionOptions {
         return blocks;
     }
 
-    /** The pins that queries read. */
+    /** Returns the pinned traces that are visible to queries. */
     List<Pin> pins(CommandStorage storage) throws IOException {
         PinStore pins = storage.blocks().pins();
         List<Pin> listed =
@@ -77,7 +77,7 @@ final class BlockSelectionOptions {
         return listed.stream().filter(Pin::isCommitted).toList();
     }
 
-    /** Whether a tenant is chosen that has no blocks. */
+    /** Returns whether the selected tenant has no blocks. */
     boolean isTenantWithoutBlocks(CommandStorage storage) throws IOException {
         return tenant != null && !storage.hasBlocks(CommandStorage.tenant(tenant, spec));
     }
@@ -90,7 +90,8 @@ final class BlockSelectionOptions {
     }
 
     /**
-     * The blocks of these names: ids, unique id prefixes, or keys of objects as errors name them.
+     * Resolves block names: IDs, unique ID prefixes, or object keys as they appear in error
+     * messages.
      *
      * @throws CommandFailedException if a name matches no block or several
      */

@@ -20,7 +20,10 @@ import java.util.function.Consumer;
  */
 record BlockSummary(BlockMeta meta, boolean compacted, long spans) {
 
-    /** Has one value per span. The dot excludes the trace's own column of this name. */
+    /**
+     * The suffix of a column that has one value per span. The dot excludes the trace-level column
+     * of the same name.
+     */
     private static final String SPAN_COLUMN = ".StartTimeUnixNano";
 
     /**
@@ -61,17 +64,17 @@ record BlockSummary(BlockMeta meta, boolean compacted, long spans) {
         return json;
     }
 
-    /** The start of its time range. */
+    /** Formats the start of the block's time range. */
     String start(ZoneId zone) {
         return hasTimes() ? Times.seconds(meta.startNanos(), zone) : "-";
     }
 
-    /** The end of its time range. */
+    /** Formats the end of the block's time range. */
     String end(ZoneId zone) {
         return hasTimes() ? Times.seconds(meta.endNanos(), zone) : "-";
     }
 
-    /** The length of its time range. */
+    /** Formats the length of the block's time range. */
     String range() {
         return hasTimes() ? Quantity.duration(meta.endNanos() - meta.startNanos()) : "-";
     }

@@ -8,7 +8,7 @@ import picocli.CommandLine.TypeConversionException;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** Reads the version of blocks that are to be written. */
+/** Parses the option that selects the format version of new blocks. */
 final class BlockVersionConverter implements ITypeConverter<BlockVersion> {
 
     @Override

@@ -30,7 +30,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * An object storage that a command works on.
+ * The object storage that a {@code tempo} command opens directly, without a server.
  *
  * @param blocks its blocks
  * @param config its configuration
@@ -48,7 +48,8 @@ public record CommandStorage(BlockStore blocks, StorageConfig.Trace config)
     public List<BlockMeta> live(TenantId tenant, BiConsumer<UUID, String> unreadable)
             throws IOException {
         List<BlockMeta> metas = Collections.synchronizedList(new ArrayList<>());
-        // One listing can be too early for a merged block, and too late for its inputs.
+        // List twice: one listing can miss both a merged block (too early) and its inputs (too
+        // late).
         Set<UUID> ids = new HashSet<>(blocks.list(tenant).live());
         ids.addAll(blocks.list(tenant).live());
         Concurrently.forEach(
@@ -58,7 +59,7 @@ public record CommandStorage(BlockStore blocks, StorageConfig.Trace config)
                     try {
                         metas.add(new StoredBlock(tenant, id, false).meta(blocks));
                     } catch (NoSuchObjectException deleted) {
-                        // If its data is still there, LostBlockFinder finds it.
+                        // LostBlockFinder reports the block if its data is still there.
                     } catch (IOException e) {
                         unreadable.accept(id, FileFailure.describe(e));
                     }
@@ -94,7 +95,7 @@ public record CommandStorage(BlockStore blocks, StorageConfig.Trace config)
                                 .formatted(named, Joiner.on(", ").join(tenants)));
     }
 
-    /** Reads the option {@code --tenant} of a command; null stays null. */
+    /** Parses a command's {@code --tenant} option; returns null for null. */
     public static TenantId tenant(String option, CommandSpec command) {
         try {
             return option == null ? null : new TenantId(option);
@@ -110,7 +111,7 @@ public record CommandStorage(BlockStore blocks, StorageConfig.Trace config)
                 || !blocks.list(tenant).live().isEmpty();
     }
 
-    /** Objects that are read at the same time. */
+    /** Returns how many objects to read concurrently. */
     int requests() {
         return Math.max(1, config.blocklistPollConcurrency());
     }
@@ -120,17 +121,19 @@ public record CommandStorage(BlockStore blocks, StorageConfig.Trace config)
         return Cells.clean(blocks.objects().location());
     }
 
-    /** The message for a store without blocks, with a hint if the wrong folder was named. */
+    /**
+     * Returns the message for a store without blocks, with a hint if the wrong folder was given.
+     */
     public String empty() {
         String none = "no blocks in " + place();
-        // At its start a server prints the parent of the blocks' folder.
+        // At startup a server prints the parent of the blocks' folder, so users may pass that one.
         return config.backend() == StorageBackend.LOCAL
                         && Files.isDirectory(folder().resolve("blocks"))
                 ? none + ": they may be in " + Cells.clean(folder().resolve("blocks").toString())
                 : none;
     }
 
-    /** Whether it is in this folder. */
+    /** Returns whether this storage is in the given local folder. */
     boolean isIn(Path other) throws IOException {
         return config.backend() == StorageBackend.LOCAL
                 && Files.exists(other)

@@ -36,7 +36,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** {@code tempo blocks convert}. */
+/**
+ * The command {@code tempo blocks convert}, which rewrites blocks in another version or with other
+ * dedicated columns.
+ */
 @Command(
         name = "convert",
         mixinStandardHelpOptions = true,
@@ -79,7 +82,7 @@ final class ConvertCommand extends StorageCommand {
     @Option(names = "--json", description = "print the metadata of the new blocks as JSON")
     private boolean json;
 
-    /** Where new blocks go. */
+    /** The options that choose where converted blocks are written. */
     private static final class Destination {
 
         @Option(

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The attributes that have columns of their own in a block. */
+/** Maps a block's dedicated Parquet columns to the names of their attributes. */
 final class DedicatedAttributeNames {
 
     private DedicatedAttributeNames() {}

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads dedicated columns, separated by commas: each an attribute as TraceQL writes it, with an
- * optional type or option after a colon: {@code span.server.port:int}.
+ * Parses a comma-separated list of dedicated columns. Each is a TraceQL attribute, with an optional
+ * type or option after a colon: {@code span.server.port:int}.
  */
 final class DedicatedColumnsConverter implements ITypeConverter<List<DedicatedColumn>> {
 
@@ -54,7 +54,7 @@ final class DedicatedColumnsConverter implements ITypeConverter<List<DedicatedCo
                         options);
             }
         } catch (IllegalArgumentException wrong) {
-            // Reported below.
+            // The exception below reports it.
         }
         throw new TypeConversionException(
                 "expected an attribute such as span.http.route, resource.cloud.region or"

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** {@code tempo blocks inspect}. */
+/** The command {@code tempo blocks inspect}, which shows a block's metadata and column sizes. */
 @Command(
         name = "inspect",
         mixinStandardHelpOptions = true,
@@ -175,7 +175,7 @@ final class InspectCommand extends StorageCommand {
         table.print(terminal, out);
     }
 
-    /** Without the levels that Parquet's lists and maps have in between. */
+    /** Shortens a column path by removing the intermediate levels of Parquet's lists and maps. */
     private static String shortened(String path) {
         return path.replace(".list.element", "").replace(".key_value", "");
     }

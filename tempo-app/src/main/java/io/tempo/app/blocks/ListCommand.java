@@ -23,7 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** {@code tempo blocks list}. */
+/** The command {@code tempo blocks list}, which lists the blocks in a store. */
 @Command(
         name = "list",
         mixinStandardHelpOptions = true,
@@ -117,7 +117,7 @@ final class ListCommand extends StorageCommand {
         }
         table.print(terminal, out);
         out.println();
-        // Compacted blocks have the same traces once more.
+        // Leave out compacted blocks, whose traces would otherwise count twice.
         List<BlockSummary> live = blocks.stream().filter(block -> !block.compacted()).toList();
         out.println(
                 "%s, %s traces, %s spans, %s%s"

@@ -21,8 +21,8 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * Finds the blocks of a tenant that are not live, although no live block has their traces. Blocks
- * that a server is writing or deleting lack a meta too, and must not be reported.
+ * Finds lost blocks: those that are not live, although no live block contains their traces. Blocks
+ * that a server is writing or deleting also lack {@code meta.json}, and must not be reported.
  */
 record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
 
@@ -43,7 +43,7 @@ record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
         for (UUID id : suspects) {
             if (compacted.contains(id)) {
                 Optional<UUID> successor = store.successor(tenant, id);
-                // A successor that is deleted on purpose has lost its links before.
+                // Before a successor is deleted on purpose, the links to it are removed.
                 if (successor.isPresent()
                         && !store.hasMeta(tenant, successor.get())
                         && store.has(tenant, id, BlockStore.SUCCESSOR)) {
@@ -71,7 +71,10 @@ record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
         return !store.hasMeta(tenant, id) && store.has(tenant, id, BlockStore.DATA);
     }
 
-    /** True for the output of a compaction, which may wait long for its meta, or never get one. */
+    /**
+     * Returns whether a block is the output of a compaction, whose {@code meta.json} may come late
+     * or never.
+     */
     private boolean isCopyOfLiveTraces(UUID id) {
         try {
             ParquetFile file =
@@ -93,7 +96,7 @@ record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
 
     private boolean isLive(TraceId trace, long startNanos) throws IOException {
         List<BlockMeta> live = blocks.live();
-        // A block's times need not include those of a span from a wrong clock.
+        // A block's time range may exclude spans whose clock was wrong.
         boolean isCovered = live.stream().anyMatch(block -> block.overlaps(startNanos, startNanos));
         for (BlockMeta block : live) {
             if ((!isCovered || block.overlaps(startNanos, startNanos))

@@ -28,7 +28,7 @@ abstract class StorageCommand implements Callable<Integer> {
     @Mixin private StorageOptions storage;
     @Mixin private DisplayOptions display;
 
-    /** Set before {@link #run}. */
+    /** Prints the command's warnings; set before {@link #run} is called. */
     CommandWarnings notices;
 
     /**
@@ -55,12 +55,12 @@ abstract class StorageCommand implements Callable<Integer> {
         }
     }
 
-    /** A usage error. */
+    /** Creates the exception for an invalid command line. */
     final ParameterException wrong(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 
-    /** The JSON of an answer, escaped if the terminal supports only ASCII. */
+    /** Formats a result as JSON, escaped if the terminal supports only ASCII. */
     static String json(JsonNode answer, Terminal terminal) {
         JsonMapper mapper =
                 JsonMapper.builder()

@@ -9,14 +9,14 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * A block of a storage.
+ * Identifies one block in object storage, by tenant and ID.
  *
  * @param compacted whether other blocks have replaced it
  */
 record StoredBlock(TenantId tenant, UUID id, boolean compacted) {
 
     /**
-     * Reads its metadata.
+     * Reads the block's metadata.
      *
      * @throws IOException naming the object, if it cannot be read or is damaged
      */
@@ -25,18 +25,21 @@ record StoredBlock(TenantId tenant, UUID id, boolean compacted) {
             try {
                 return store.meta(tenant, id);
             } catch (NoSuchObjectException replacedMeanwhile) {
-                // It was compacted since the listing.
+                // The block was compacted after the listing.
             }
         }
         return store.compactedMeta(tenant, id);
     }
 
-    /** Whether a server has deleted it since the listing. The metas are deleted first. */
+    /**
+     * Returns whether a server has deleted the block since the listing. Deletion removes the
+     * metadata first.
+     */
     boolean isDeleted(BlockStore store) throws IOException {
         return !store.hasMeta(tenant, id);
     }
 
-    /** The folder of its objects, as errors name it. */
+    /** Returns the block's folder, as it appears in error messages. */
     @Override
     public String toString() {
         return tenant.value() + "/" + id;

@@ -35,7 +35,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** {@code tempo blocks verify}. */
+/** The command {@code tempo blocks verify}, which checks blocks and pins for corruption. */
 @Command(
         name = "verify",
         mixinStandardHelpOptions = true,
@@ -154,7 +154,7 @@ final class VerifyCommand extends StorageCommand {
         }
     }
 
-    /** Blocks are read at the same time; each is printed when it is done. */
+    /** Prints the result of one block. Synchronized, because blocks are verified concurrently. */
     private static synchronized void print(
             String name, List<String> damages, Terminal terminal, PrintWriter out) {
         out.println(

@@ -2,7 +2,7 @@ package io.tempo.app.client;
 
 import io.tempo.app.terminal.CommandFailedException;
 
-/** A request failed that may succeed later: the server is away, overloaded or not ready. */
+/** Thrown if a request may succeed later: the server is unreachable, overloaded or not ready. */
 public final class ServerUnavailableException extends CommandFailedException {
 
     private static final long serialVersionUID = 1;

@@ -40,13 +40,16 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** A client of the HTTP API. */
+/** The client with which commands call a server's HTTP API. */
 public final class TempoApiClient implements AutoCloseable {
 
     private static final int LONGEST_MESSAGE = 2000;
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-    /** A response is in memory several times: as it arrives, in one piece, and decoded. */
+    /**
+     * The largest response that is accepted. It is in memory several times: as chunks, in one
+     * array, and decoded.
+     */
     private static final long MAX_RESPONSE_BYTES =
             Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 8);
 
@@ -63,10 +66,10 @@ public final class TempoApiClient implements AutoCloseable {
     private volatile Consumer<String> waitNotice;
 
     /**
-     * A client.
+     * Creates a client.
      *
      * @param base the server's address, without a slash at its end
-     * @param timeout for a whole answer
+     * @param timeout the time limit for a whole response
      */
     public TempoApiClient(String base, Duration timeout) {
         this.base = base;
@@ -93,13 +96,14 @@ public final class TempoApiClient implements AutoCloseable {
     /**
      * A successful response.
      *
-     * @param announced what its headers say that it lacks
+     * @param announced the warnings in the response's headers
      */
     public record Answer(String address, String text, Caveats announced) {
 
         /**
-         * What the response lacks. Its body may add to the headers: those of a large trace are sent
-         * before all of it is read, and Tempo has none.
+         * Returns the response's warnings from its headers and its body. The body may have more,
+         * because a large trace's headers are sent before all of it is read, and Tempo sends no
+         * such headers.
          *
          * @param body the result of {@link #json}
          */
@@ -112,7 +116,7 @@ public final class TempoApiClient implements AutoCloseable {
         }
 
         /**
-         * The body.
+         * Parses the body as JSON.
          *
          * @throws CommandFailedException if it is not a JSON object
          */
@@ -134,8 +138,8 @@ public final class TempoApiClient implements AutoCloseable {
         }
 
         /**
-         * The body as a record. Fields that the record lacks are skipped, and those that the body
-         * lacks are empty lists, null, 0 or false.
+         * Binds the body to a record. Unknown fields are skipped, and missing ones become empty
+         * lists, null, 0 or false.
          *
          * @throws CommandFailedException if it has another form
          */
@@ -154,13 +158,14 @@ public final class TempoApiClient implements AutoCloseable {
     }
 
     /**
-     * As {@link Answer#as}, for a part of a body that this release or the previous one has sent.
+     * Binds a part of a body to a record, by the rules of {@link Answer#as}. The body may come from
+     * this release or the previous one.
      */
     public static <T extends Record> T bind(JsonNode part, Class<T> type) {
         return Records.MAPPER.convertValue(part, type);
     }
 
-    /** Commands that bind no record do not pay for the start of this mapper. */
+    /** Holds the mapper lazily, so that commands that bind no record start faster. */
     private static final class Records {
         static final JsonMapper MAPPER =
                 JsonMapper.builder()
@@ -173,7 +178,7 @@ public final class TempoApiClient implements AutoCloseable {
                         .build();
     }
 
-    /** What the headers of a response say that it lacks, and what the message in its body adds. */
+    /** Adds the message in a response's body to the warnings from its headers. */
     public static Caveats withMessage(Caveats announced, String message) {
         String rest = message;
         for (String known : announced.messages()) {
@@ -208,7 +213,7 @@ public final class TempoApiClient implements AutoCloseable {
     }
 
     /**
-     * The same with another limit on the size of the response.
+     * Looks up a trace with a custom limit on the size of the response.
      *
      * @throws ResponseTooLargeException if it has more than {@code maxBytes}
      */
@@ -246,14 +251,14 @@ public final class TempoApiClient implements AutoCloseable {
             throw new CommandFailedException(
                     base + " did not answer with a trace in protobuf: is it a Tempo server?", e);
         } catch (OutOfMemoryError e) {
-            // Columns grow by doubling, so their need is not known beforehand. They are garbage by
-            // now.
+            // The columns' size is not known in advance, since they grow by doubling. They can be
+            // garbage-collected by now.
             throw ResponseTooLargeException.forHeap("the response");
         }
     }
 
     /**
-     * Sends JSON and waits for the answer.
+     * Posts JSON and waits for the response.
      *
      * @throws CommandFailedException as {@link #get}
      */
@@ -287,8 +292,8 @@ public final class TempoApiClient implements AutoCloseable {
     }
 
     /**
-     * Posts an OTLP request to the client's own address. While the server refuses temporarily, it
-     * is sent again, for up to the timeout.
+     * Posts an OTLP request to the client's base address. Retries temporary refusals until the
+     * timeout.
      *
      * @param request an {@code ExportTraceServiceRequest} in protobuf
      * @return an {@code ExportTraceServiceResponse} in protobuf
@@ -349,7 +354,10 @@ public final class TempoApiClient implements AutoCloseable {
         };
     }
 
-    /** These pages are below a proxy's path, but not below {@code http_api_prefix}. */
+    /**
+     * Requests a status page. These pages are below a proxy's path, but not below {@code
+     * http_api_prefix}.
+     */
     private HttpResponse<byte[]> operatorPage(String path, Duration most)
             throws CommandFailedException {
         URI below = URI.create(base + path);
@@ -456,7 +464,7 @@ public final class TempoApiClient implements AutoCloseable {
             throw new ServerUnavailableException(
                     base + " did not respond within " + GoDuration.format(most));
         } catch (ExecutionException e) {
-            // The JDK has no type of its own for this failure.
+            // The JDK has no specific exception type for this failure.
             if (why(e.getCause()).startsWith("body exceeds capacity")) {
                 throw ResponseTooLargeException.forHeap("the response");
             }
@@ -487,14 +495,20 @@ public final class TempoApiClient implements AutoCloseable {
                 + (message.startsWith("404 page not found") ? portAdvice(response) : "");
     }
 
-    /** A server has no such route: most often the port is that of another of its listeners. */
+    /**
+     * Returns advice for a route that the server lacks. Usually the user gave the port of another
+     * listener.
+     */
     private static String portAdvice(HttpResponse<?> response) {
         return response.uri().getPath().contains("/api/")
                 ? " (the query API is on port 3200 by default; 4317 and 4318 receive spans)"
                 : " (OTLP/HTTP is on port 4318 by default; 4317 is gRPC, and 3200 the query API)";
     }
 
-    /** The text of a refusal; OTLP receivers wrap it in a {@code google.rpc.Status}. */
+    /**
+     * Extracts the error text from a response; OTLP receivers wrap it in a {@code
+     * google.rpc.Status}.
+     */
     private static String reason(HttpResponse<byte[]> response) {
         if (response.headers().firstValue("Content-Type").orElse("").endsWith("/x-protobuf")) {
             try {

@@ -18,8 +18,8 @@ import java.util.Arrays;
  *
  * @param bytes the size of the response
  * @param isPartial whether the body says that spans are missing
- * @param message what the body says about that, or about truncated attributes; may be ""
- * @param announced what the headers say that the response lacks
+ * @param message the body's message about missing spans or truncated attributes; may be ""
+ * @param announced the warnings in the response's headers
  */
 public record TraceLookupResponse(
         SpanColumns columns, int bytes, boolean isPartial, String message, Caveats announced) {
@@ -58,7 +58,7 @@ public record TraceLookupResponse(
                 announced);
     }
 
-    /** All that the response lacks, by its headers and its body. */
+    /** Returns all warnings of the response, from its headers and its body. */
     public Caveats caveats() {
         return TempoApiClient.withMessage(announced, message);
     }

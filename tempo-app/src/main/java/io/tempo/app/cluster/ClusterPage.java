@@ -34,7 +34,7 @@ public final class ClusterPage {
     /**
      * Evaluates the reports. Blocks for a few seconds if an instance has to be probed.
      *
-     * @param seconds the clock of {@code reports}
+     * @param seconds the monotonic clock that {@code reports} uses
      */
     public static ObjectNode of(
             ReceivedStatusReports reports,
@@ -106,7 +106,10 @@ public final class ClusterPage {
         return silence > BUCKET_KNOWN_SECONDS ? "unknown" : "ok";
     }
 
-    /** Why the verdict cannot be <i>healthy</i> even without problems. */
+    /**
+     * Returns why the cluster's state is unknown, so that it cannot be called <i>healthy</i> even
+     * without problems.
+     */
     private Optional<String> unknown() {
         if (view.isOverLimit()) {
             return Optional.of(

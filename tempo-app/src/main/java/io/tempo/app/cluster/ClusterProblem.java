@@ -3,7 +3,7 @@ package io.tempo.app.cluster;
 import java.util.List;
 
 /**
- * One cause of trouble. The texts are whole sentences.
+ * One problem on the cluster status page, with its cause and effect. The texts are whole sentences.
  *
  * @param kind a stable name for programs
  * @param components the targets at fault, or {@code kafka} or {@code storage}
@@ -12,7 +12,7 @@ import java.util.List;
 record ClusterProblem(
         String kind, List<String> components, String cause, String effect, String nextStep) {
 
-    /** A duration for such a sentence. */
+    /** Formats a duration for the text of a problem. */
     static String time(long seconds) {
         if (seconds < 120) {
             return seconds + " s";

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * All that the status is computed from.
+ * A snapshot of all instances, from which the cluster status is computed.
  *
- * @param crashing those of the instances that run, but keep crashing
+ * @param crashing the instances that are running, but keep crashing
  * @param silentSeconds for each target that has ever reported, the time since its last report
  * @param isOverLimit whether reports are being dropped
  */
@@ -28,7 +28,7 @@ record ClusterView(
         return where(one -> one.target() == target && one.runs());
     }
 
-    /** Whether a component has reported, and now has no instance. */
+    /** Returns whether a component has reported before, but now has no instance. */
     boolean isGone(Target target) {
         return silentSeconds.containsKey(target) && running(target).isEmpty();
     }
@@ -38,7 +38,7 @@ record ClusterView(
         return components.stream().filter(one -> one.isRequired() && isGone(one.target())).toList();
     }
 
-    /** The required components of which nothing is known. */
+    /** Returns the required components that have never been seen. */
     List<ComponentDescription> unknown() {
         return components.stream()
                 .filter(one ->

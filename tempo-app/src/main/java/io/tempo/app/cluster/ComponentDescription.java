@@ -5,11 +5,11 @@ import io.tempo.core.config.Target;
 import java.util.List;
 
 /**
- * What the status says about a target.
+ * Describes one component, such as the distributor, for the cluster status page.
  *
  * @param counter the metric whose rate is its throughput
  * @param unit what that metric counts
- * @param loss what users lose without any instance
+ * @param loss what users lose if the component has no instance
  */
 record ComponentDescription(Target target, String counter, String unit, String loss) {
 
@@ -20,7 +20,7 @@ record ComponentDescription(Target target, String counter, String unit, String l
                     "spans",
                     "Spans are refused, and queries fail.");
 
-    /** Ordered by how soon users notice their absence. */
+    /** The components of microservices mode, ordered by how soon users notice their absence. */
     static final List<ComponentDescription> MICROSERVICES =
             List.of(
                     new ComponentDescription(
@@ -81,7 +81,7 @@ record ComponentDescription(Target target, String counter, String unit, String l
         return target != Target.METRICS_GENERATOR;
     }
 
-    /** The name of one instance in a sentence. */
+    /** Returns the noun for one instance of this component, for use in sentences. */
     String noun() {
         return target == Target.ALL ? "server" : target.text();
     }

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 final class ConfigMismatchDetector {
 
     /**
-     * How a setting is compared.
+     * The rule by which one setting is compared across instances.
      *
-     * @param seconds for which two values may coexist, as during a rolling restart
+     * @param seconds how long two values may coexist, as during a rolling restart
      */
     private record Rule(Subject subject, long seconds, String effect) {}
 
@@ -53,7 +53,7 @@ final class ConfigMismatchDetector {
                             600,
                             "A replica that runs can be taken for missing."));
 
-    /** The instances with one value, and for how long it has been in use. */
+    /** The instances that share one value of a setting, and how long they have used it. */
     private record Group(Setting setting, List<InstanceStatus> instances, long seconds) {
         Group plus(Group other) {
             List<InstanceStatus> both =
@@ -61,7 +61,7 @@ final class ConfigMismatchDetector {
             return new Group(setting, both, Math.max(seconds, other.seconds));
         }
 
-        /** Leaves out the key if it is the one that was named before. */
+        /** Describes the group's value, omitting the key if it equals {@code namedKey}. */
         String describe(String namedKey) {
             String key = setting.getKey().equals(namedKey) ? "" : setting.getKey() + " is ";
             return "%s\"%s\" on %s".formatted(key, setting.getValue(), names(instances));
@@ -70,7 +70,10 @@ final class ConfigMismatchDetector {
 
     private ConfigMismatchDetector() {}
 
-    /** One problem for each setting. It blames the smaller group, or both if they are equal. */
+    /**
+     * Returns one problem for each mismatched setting. It blames the smaller group, or both if they
+     * are equal in size.
+     */
     static List<ClusterProblem> of(ClusterView view) {
         List<ClusterProblem> problems = new ArrayList<>();
         for (Rule rule : RULES) {
@@ -97,7 +100,7 @@ final class ConfigMismatchDetector {
         return problems;
     }
 
-    /** The values that have lasted, the most common one first. */
+    /** Groups instances by the values that have been in use long enough, the most common first. */
     private static List<Group> groups(ClusterView view, Rule rule) {
         Map<String, Group> byValue = new LinkedHashMap<>();
         for (InstanceStatus one : view.where(InstanceStatus::runs)) {
@@ -124,7 +127,7 @@ final class ConfigMismatchDetector {
     private static boolean isExcused(ClusterView view, Rule rule, List<Group> groups) {
         return switch (rule.subject) {
             case POLL -> isShortestOnFrontends(groups);
-            // Different names are one problem.
+            // If the topic's names differ too, report only that.
             case TOPIC_ID -> groups(view, RULES.getFirst()).size() > 1;
             default -> false;
         };

@@ -16,11 +16,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** Whether instances have lost Kafka or the bucket, and the problems that say so. Immutable. */
+/**
+ * Detects that instances cannot reach Kafka or the bucket, and describes these outages. Immutable.
+ */
 final class DependencyOutages {
 
     /**
-     * A new process has this long to connect, and a failure of the bucket is recent for as long.
+     * The time that a new process has to connect. A bucket failure also counts as recent for this
+     * long.
      */
     private static final long SETTLING_SECONDS = 30;
 
@@ -53,7 +56,10 @@ final class DependencyOutages {
                 && !(one.target() == Target.BLOCK_BUILDER && one.has(Kind.BUCKET));
     }
 
-    /** An idle querier does not notice that an outage has ended, so the others speak for it. */
+    /**
+     * Returns whether an instance cannot reach the bucket. An idle querier does not notice that an
+     * outage has ended, so other instances decide for it.
+     */
     private boolean lacksBucket(InstanceStatus one) {
         long failed = one.report().getSecondsSinceBucketFailure();
         return one.has(Kind.BUCKET)
@@ -67,7 +73,9 @@ final class DependencyOutages {
                                                         < failed));
     }
 
-    /** The wall clock's time only appears in a text. */
+    /**
+     * Returns the problem of a Kafka outage, if there is one. {@code now} is used only in its text.
+     */
     Optional<ClusterProblem> kafkaProblem(Instant now) {
         if (!ofKafka()) {
             return Optional.empty();
@@ -102,7 +110,7 @@ final class DependencyOutages {
                                 + " has the error."));
     }
 
-    /** Queriers use the zone that is least behind. */
+    /** Returns how stale query results are. Queriers use the zone that is least behind. */
     private long resultLagSeconds() {
         Map<String, Long> byZone = new HashMap<>();
         for (InstanceStatus one : view.running(Target.LIVE_STORE)) {

@@ -14,14 +14,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Judges the queries, the pushes and the background work of a process by their {@link
- * OutcomeCounter}. Failures count only once they have gone on for about a minute, so a restart, a
- * stray request or a failure that the next attempt heals is not a symptom. Times are uptimes. Not
- * thread-safe.
+ * Detects persistent failures of a process's queries, pushes and background tasks from their {@link
+ * OutcomeCounter}s. Failures count only after about a minute, so a restart, a stray request or a
+ * successful retry is not a symptom. Times are uptimes. Not thread-safe.
  */
 final class FailureRateCheck {
 
-    /** Under a minute, so that work which runs each minute is reported at its second failure. */
+    /**
+     * How long failures must persist. It is under a minute, so that a task that runs each minute is
+     * reported at its second failure.
+     */
     private static final Duration LASTING = Duration.ofSeconds(50);
 
     /** Failed requests that are further apart are unrelated, even without a success in between. */
@@ -29,10 +31,13 @@ final class FailureRateCheck {
 
     private static final double FAILED_QUERIES = 0.05;
 
-    /** High, because a misconfigured sender among working ones is not the cluster's problem. */
+    /**
+     * The share of pushes that must fail. It is high, because one misconfigured sender is not the
+     * cluster's problem.
+     */
     private static final double REFUSED_PUSHES = 0.5;
 
-    /** Alerts affect no spans, and have their own status page. */
+    /** Tasks whose failures are ignored: alerts affect no spans, and have their own status page. */
     private static final Set<String> IGNORED_TASKS = Set.of("incident-alerts", "incident-search");
 
     private final MeterRegistry process;
@@ -41,7 +46,7 @@ final class FailureRateCheck {
     /** The counts of requests at one moment. */
     record Requests(Counts queries, Counts pushes) {}
 
-    /** Failures without a recovery in between. */
+    /** Tracks consecutive failures. */
     private static final class Streak {
         final Duration first;
         Duration last;
@@ -78,7 +83,7 @@ final class FailureRateCheck {
     }
 
     /**
-     * Adds symptoms of kinds that {@code found} does not have yet.
+     * Adds the detected symptoms to {@code found}, unless it already has their kind.
      *
      * @param old the counts a minute ago
      */

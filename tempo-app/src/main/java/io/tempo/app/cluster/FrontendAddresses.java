@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The query-frontends that a component reports to. They are looked up on a thread of their own, so
- * that a silent name server does not make the component seem lost. Thread-safe.
+ * Resolves the addresses of the query-frontends that a component reports to. Lookups run on their
+ * own thread, so that a hanging name server does not make the component seem lost. Thread-safe.
  */
 public final class FrontendAddresses implements AutoCloseable {
 

@@ -16,14 +16,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The spans that a process has received, refused and discarded up to one moment. Its methods
- * compare it with an earlier one. Immutable.
+ * A snapshot of the spans that a process has received, refused and discarded. Its methods compute
+ * rates by comparing it with an earlier snapshot. Immutable.
  */
 record IngestTotals(ReceivedSpanTotals totals, Map<Discard, Double> discarded) {
 
     static final IngestTotals NONE = new IngestTotals(ReceivedSpanTotals.NONE, Map.of());
 
-    /** Fewer refused spans are not reported. */
+    /** Refusals are reported only if they reach this share of the spans. */
     static final double REFUSED_SHARE = 0.01;
 
     private static final int MAX_REASON_LENGTH = 300;
@@ -51,7 +51,7 @@ record IngestTotals(ReceivedSpanTotals totals, Map<Discard, Double> discarded) {
         return Math.round(discarded.get(labels) - old.discarded.getOrDefault(labels, 0.0));
     }
 
-    /** The services that have sent spans, those with the most bytes first. */
+    /** Returns the ingest rate of each service that has sent spans, most bytes first. */
     List<ServiceRate> ratesSince(IngestTotals old, double seconds) {
         if (old.totals.spans() == totals.spans()
                 && old.totals.refusedSpans() == totals.refusedSpans()) {
@@ -78,9 +78,10 @@ record IngestTotals(ReceivedSpanTotals totals, Map<Discard, Double> discarded) {
     }
 
     /**
-     * One entry for each tenant that has lost spans, ordered by tenant.
+     * Returns one entry for each tenant that has lost spans, ordered by tenant.
      *
-     * @param share of a tenant's spans that must be refused, where it is known
+     * @param share the minimum share of a tenant's spans that must be refused, where that share is
+     *     known
      */
     List<TenantRefusal> refusalsSince(IngestTotals old, double seconds, double share) {
         Map<String, TenantRefusal.Builder> byTenant = new TreeMap<>();

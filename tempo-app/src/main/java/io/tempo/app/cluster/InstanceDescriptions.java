@@ -14,12 +14,15 @@ final class InstanceDescriptions {
 
     private static final int MAX_NAMES = 3;
 
-    /** A Java exception as libraries quote it. The group is its name without the suffix. */
+    /**
+     * Matches a Java exception's name in a library's message. The group is the name without its
+     * suffix.
+     */
     private static final Pattern EXCEPTION =
             Pattern.compile(
                     "\\b(?:[a-z]\\w*\\.){2,}(?:\\w+\\$)*([A-Z]\\w*?)(?:Exception|Error)\\b(: )?");
 
-    /** These say nothing that their messages do not. */
+    /** Wrapper exceptions, whose names add nothing to their messages. */
     private static final Set<String> WRAPPERS =
             Set.of("IO", "UncheckedIO", "Runtime", "Execution", "Completion", "Kafka");
 

@@ -34,8 +34,8 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * The {@link UnreportedInstances} of each deployment. Membership of a group proves nothing, so a
- * member counts only if it responds to gRPC's health check.
+ * Creates the {@link UnreportedInstances} for each deployment mode. A member of a consumer group
+ * may be dead, so it counts only if it responds to gRPC's health check.
  */
 public final class InstanceProbes {
 
@@ -48,7 +48,10 @@ public final class InstanceProbes {
 
     private InstanceProbes() {}
 
-    /** For a query-frontend: the connected queriers, and the live-stores that respond. */
+    /**
+     * Creates the probe of a query-frontend, which finds connected queriers and responding
+     * live-stores.
+     */
     public static UnreportedInstances ofComponents(
             Config config,
             InternalToken token,
@@ -124,7 +127,10 @@ public final class InstanceProbes {
                 .reduce(Long::sum);
     }
 
-    /** For a replica: the members that respond, and those whose heartbeats have stopped. */
+    /**
+     * Creates the probe of a replica, which finds responding members and those whose heartbeats
+     * have stopped.
+     */
     public static UnreportedInstances ofReplicas(
             Supplier<MembershipSnapshot> membership, PeerClient client) {
         return known -> {

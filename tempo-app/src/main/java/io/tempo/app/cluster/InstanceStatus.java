@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A process, as the receiver of reports sees it at one moment.
+ * The status of one process, as the receiver of status reports sees it.
  *
- * @param report its last one; only its identity if it has sent none
- * @param silentSeconds since that report
- * @param lagRecords of a live-store that does not report
+ * @param report the instance's last report; only its identity if it has sent none
+ * @param silentSeconds the time since that report
+ * @param lagRecords the consumer lag of a live-store that does not report
  */
 public record InstanceStatus(
         Target target,
@@ -21,18 +21,18 @@ public record InstanceStatus(
         long silentSeconds,
         OptionalLong lagRecords) {
 
-    /** What is known of an instance. */
+    /** Whether an instance is reporting, and if not, why. */
     public enum State {
         REPORTING,
-        /** It is connected or responds, but does not report. */
+        /** The instance is connected or responds to probes, but does not report. */
         PRESENT,
-        /** It fell silent, and has not been replaced. */
+        /** The instance has stopped reporting, and has not been replaced. */
         LOST,
-        /** It shut down in order. */
+        /** The instance has shut down gracefully. */
         STOPPED
     }
 
-    /** An instance that is known otherwise than by a report. */
+    /** Creates the status of an instance that was found by a probe instead of a report. */
     static InstanceStatus present(
             Target target, String name, String zone, OptionalLong lagRecords) {
         return new InstanceStatus(
@@ -51,14 +51,14 @@ public record InstanceStatus(
         return state == State.REPORTING || state == State.PRESENT;
     }
 
-    /** Empty unless it still reports. */
+    /** Returns the instance's symptom of a kind; empty if it has none or no longer reports. */
     Optional<Symptom> symptom(Symptom.Kind kind) {
         return report.getSymptomsList().stream()
                 .filter(one -> state == State.REPORTING && one.getKind() == kind)
                 .findAny();
     }
 
-    /** For how long it has had a symptom; -1 if it does not. */
+    /** Returns how long the instance has had a symptom; -1 if it does not have it. */
     long seconds(Symptom.Kind kind) {
         return symptom(kind).map(Symptom::getSeconds).orElse(-1L);
     }

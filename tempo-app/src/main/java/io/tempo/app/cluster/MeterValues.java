@@ -42,7 +42,7 @@ final class MeterValues {
         return sum(name, Tags.empty());
     }
 
-    /** Of the series that have these labels. */
+    /** Returns the sum of a metric's series that have these labels. */
     double sum(String name, Tags labels) {
         return series(name).stream()
                 .filter(meter -> labels.stream().allMatch(meter.getId().getTags()::contains))
@@ -50,7 +50,10 @@ final class MeterValues {
                 .sum();
     }
 
-    /** NaN without a series, so that each comparison with a threshold is false. */
+    /**
+     * Returns a metric's maximum; NaN without a series, so that each comparison with a threshold is
+     * false.
+     */
     double max(String name) {
         double max = Double.NaN;
         for (Meter meter : series(name)) {

@@ -44,7 +44,7 @@ final class ProblemDetector {
     private static final Set<String> READ_PATH =
             Set.of("kafka", "storage", "all", "query-frontend", "querier", "live-store");
 
-    /** The component without which another one is unready. */
+    /** Maps a component to the component without which it is unready. */
     private static final Map<Target, Target> NEEDS =
             Map.of(
                     Target.QUERY_FRONTEND,
@@ -64,7 +64,7 @@ final class ProblemDetector {
     }
 
     /**
-     * The problems, causes first. The wall clock's time only appears in a text.
+     * Returns the problems, causes first. {@code now} is used only in their texts.
      *
      * @param recent earlier problems, which explain the failures of the last minute
      */
@@ -103,7 +103,9 @@ final class ProblemDetector {
         }
     }
 
-    /** One problem for all, since a lost machine or zone takes several. */
+    /**
+     * Adds one problem for all lost instances, since a lost machine or zone takes several with it.
+     */
     private void addLost() {
         List<InstanceStatus> lost =
                 view.where(one -> one.state() == State.LOST && !isBlamed(one.target()));
@@ -151,7 +153,10 @@ final class ProblemDetector {
         }
     }
 
-    /** Workers are unready while no scheduler has the lease, which is not their fault. */
+    /**
+     * Adds the problem that no scheduler has the lease. Workers are then unready through no fault
+     * of their own.
+     */
     private void addStandby() {
         List<InstanceStatus> schedulers = view.running(Target.BACKEND_SCHEDULER);
         if (!schedulers.isEmpty()
@@ -176,7 +181,7 @@ final class ProblemDetector {
         if (!one.report().getStarting()) {
             return seconds >= UNREADY_SECONDS;
         }
-        // A live-store that reads its partitions is judged by its lag.
+        // For a live-store that reads its partitions, the lag decides instead.
         boolean mayTakeLong =
                 (one.target() == Target.LIVE_STORE && one.report().hasLagSeconds())
                         || view.running(one.target()).stream()
@@ -215,7 +220,7 @@ final class ProblemDetector {
         }
     }
 
-    /** Whether a symptom follows from a problem that was found already, or from a start. */
+    /** Returns whether an earlier problem, or the instance's startup, explains a symptom. */
     private boolean isExplained(InstanceStatus one, Kind kind) {
         boolean kafka = outages.ofKafka();
         boolean bucket = outages.ofBucket();

@@ -7,12 +7,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The current problems and the last ended ones, with their times. Only in memory. Thread-safe. */
+/**
+ * Keeps the current and the recently resolved problems in memory, with their times. Thread-safe.
+ */
 public final class ProblemHistory {
 
     static final int MAX_ENDED = 20;
 
-    /** A problem that returns within this time continues its entry, so a flapping one has one. */
+    /**
+     * A problem that returns within this time resumes its entry, so a flapping problem is listed
+     * once.
+     */
     private static final long RESUMED_SECONDS = 120;
 
     /** For how long the symptoms of a problem stay in the reports after its end. */
@@ -23,11 +28,11 @@ public final class ProblemHistory {
      *
      * @param since when it was first listed
      * @param until when it was last listed
-     * @param seconds the same, by the clock of the reports
+     * @param seconds when it was last listed, by the monotonic clock of the reports
      */
     record Entry(ClusterProblem problem, Instant since, Instant until, long seconds) {}
 
-    /** The ended problems have the latest first. */
+    /** The current problems, and the resolved ones with the latest first. */
     record Snapshot(List<Entry> current, List<Entry> ended) {}
 
     private final InstantSource clock;
@@ -38,7 +43,7 @@ public final class ProblemHistory {
         this.clock = clock;
     }
 
-    /** Notes the problems of this moment. Call it periodically, since nobody may be looking. */
+    /** Records the current problems. Call it periodically, also while the page is not requested. */
     public void update(ReceivedStatusReports reports, long seconds) {
         var _ = update(reports.view(seconds, List.of()), seconds);
     }

@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
- * The last report of each instance. Times are seconds of the receiver's monotonic clock.
- * Thread-safe.
+ * Stores the last status report of each instance. Times are seconds of the receiver's monotonic
+ * clock. Thread-safe.
  */
 public final class ReceivedStatusReports {
 
@@ -37,12 +37,18 @@ public final class ReceivedStatusReports {
         long first;
         long last;
 
-        /** The size of its component when it fell silent; 0 until it is lost. */
+        /**
+         * The number of the component's instances when this one stopped reporting; 0 until it is
+         * lost.
+         */
         long formerCount;
 
         boolean isReplaced;
 
-        /** Since it last ran for {@link #STABLE_SECONDS}, or stopped in order. */
+        /**
+         * The crashes since the instance last ran for {@link #STABLE_SECONDS}, or stopped
+         * gracefully.
+         */
         int crashes;
 
         State state(long now) {
@@ -52,7 +58,10 @@ public final class ReceivedStatusReports {
             return now - last > LOST_SECONDS ? State.LOST : State.REPORTING;
         }
 
-        /** Instances that fail together have sent their last reports up to an interval apart. */
+        /**
+         * Returns whether the instance was running at a time. Instances that fail together send
+         * their last reports up to an interval apart.
+         */
         boolean ranAt(long time) {
             long slack = report.getStopped() ? -1 : StatusReportBuilder.INTERVAL.toSeconds() + 1;
             return first <= time && time <= last + slack;
@@ -69,7 +78,7 @@ public final class ReceivedStatusReports {
         components = ComponentDescription.deployedWith(receiver);
     }
 
-    /** Keeps a report; false if its target is not part of this deployment mode. */
+    /** Stores a report; returns false if its target is not part of this deployment mode. */
     public synchronized boolean add(InstanceReport report, long now) {
         for (ComponentDescription component : components) {
             if (component.target().text().equals(report.getTarget())) {
@@ -131,9 +140,9 @@ public final class ReceivedStatusReports {
     }
 
     /**
-     * The instances at this moment.
+     * Returns a snapshot of all instances.
      *
-     * @param unreported as {@link UnreportedInstances#find}
+     * @param unreported the result of {@link UnreportedInstances#find}
      */
     synchronized ClusterView view(long now, List<InstanceStatus> unreported) {
         expire(now);
@@ -141,7 +150,8 @@ public final class ReceivedStatusReports {
         List<InstanceStatus> crashing = new ArrayList<>();
         entries.forEach((key, entry) -> {
             State state = entry.state(now);
-            // Its report may have come during the probe. Only queriers can share a name.
+            // The instance's report may have arrived during the probe. Only queriers can share a
+            // name.
             if (state == State.REPORTING && key.target != Target.QUERIER) {
                 unreported.stream().filter(key::names).forEach(all::remove);
             }
@@ -167,7 +177,9 @@ public final class ReceivedStatusReports {
         return new ClusterView(components, all, crashing, silence, now < overLimitUntil);
     }
 
-    /** Whether an instance without reports has its name now, as after a downgrade. */
+    /**
+     * Returns whether a non-reporting instance now has this instance's name, as after a downgrade.
+     */
     private static boolean isSucceeded(Key key, List<InstanceStatus> unreported) {
         return unreported.stream().anyMatch(key::names);
     }

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The last period in which each tenant's spans were refused, for that tenant's own users. Only in
- * memory. Thread-safe.
+ * Remembers the last period in which each tenant's spans were refused, to show it to that tenant's
+ * users. Thread-safe.
  */
 public final class RefusedSpanHistory {
 
@@ -33,7 +33,10 @@ public final class RefusedSpanHistory {
 
     private record Period(TenantRefusal refusal, Instant since, Instant until) {
 
-        /** Keeps the highest rate, since the last report covers the end of the refusals. */
+        /**
+         * Extends this period. It keeps the highest rate, since the last report covers only the end
+         * of the refusals.
+         */
         Period extendedBy(Period next) {
             if (next.until.isAfter(until.plus(PAUSE))) {
                 return next;
@@ -82,7 +85,10 @@ public final class RefusedSpanHistory {
         return json;
     }
 
-    /** When spans of one of these tenants were last refused; empty if {@link #of} has none. */
+    /**
+     * Returns when spans of one of these tenants were last refused; empty if {@link #of} lists no
+     * refusal.
+     */
     public Optional<Instant> last(List<TenantId> tenants) {
         return periods(tenants).map(Period::until).max(Comparator.naturalOrder());
     }

@@ -14,7 +14,10 @@ final class ScalingHints {
 
     private ScalingHints() {}
 
-    /** What to scale, by target. More instances do not help against an outage. */
+    /**
+     * Returns a scaling hint for each target that needs one. More instances do not help against an
+     * outage.
+     */
     static Map<Target, String> of(ClusterView view) {
         DependencyOutages outages = new DependencyOutages(view);
         Map<Target, String> hints = new EnumMap<>(Target.class);

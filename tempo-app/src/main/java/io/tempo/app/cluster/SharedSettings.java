@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The settings that a process reports for {@link ConfigMismatchDetector}: only those that it uses.
- * Thread-safe.
+ * Collects the settings that must be equal across instances, for {@link ConfigMismatchDetector}. A
+ * process reports only those that it uses. Thread-safe.
  */
 public final class SharedSettings {
 
@@ -35,9 +35,11 @@ public final class SharedSettings {
     }
 
     /**
-     * Has no secrets and no endpoints, which may differ by zone or by proxy.
+     * Returns the settings to report. They include no secrets, and no endpoints, which may differ
+     * by zone or by proxy.
      *
-     * @param id of the topic, which tells apart two Kafka clusters; empty if it is not known now
+     * @param id the topic's ID, which distinguishes two Kafka clusters; empty if it is currently
+     *     unknown
      */
     public synchronized List<Setting> current(Optional<String> id, long uptimeSeconds) {
         if (id.isEmpty()) {
@@ -55,7 +57,7 @@ public final class SharedSettings {
     private static List<Setting> of(Config config) {
         Target target = config.target();
         if (target == Target.ALL) {
-            // Replicas find each other through their bucket, so it cannot differ.
+            // Replicas find each other through their bucket, so their buckets cannot differ.
             String timeout = GoDuration.format(config.peers().heartbeatTimeout());
             return List.of(setting(Subject.HEARTBEAT_TIMEOUT, "peers.heartbeat_timeout", timeout));
         }

@@ -41,10 +41,13 @@ public final class StatusReportBuilder {
     private static final Duration RATE_WINDOW = Duration.ofMinutes(1);
     private static final Duration LOSS_SHOWN = Duration.ofMinutes(15);
 
-    /** Short, so that the receiver knows when refusals have ended. */
+    /**
+     * The window for counting refusals. It is short, so that the receiver sees when they have
+     * ended.
+     */
     private static final Duration REFUSAL_WINDOW = INTERVAL.multipliedBy(2);
 
-    /** For what is added to a report later: the instance's name and its settings. */
+    /** Room in a report for the instance's name and settings, which are added later. */
     private static final int IDENTITY_BYTES = 4096;
 
     private static final int TOP_SERVICES = 20;
@@ -52,7 +55,9 @@ public final class StatusReportBuilder {
     private static final double FULL = 0.85;
     private static final Duration LONG_OUTAGE = Duration.ofSeconds(30);
 
-    /** A counter of lost data, a description that takes its value, and the labels that count. */
+    /**
+     * A kind of data loss: its counter, a description that takes the count, and the labels to sum.
+     */
     private record Loss(Kind kind, String counter, String text, Tags labels) {
         Loss(Kind kind, String counter, String text) {
             this(kind, counter, text, Tags.empty());
@@ -105,7 +110,7 @@ public final class StatusReportBuilder {
                             "the metrics-generator could not keep up with %d requests"));
 
     /**
-     * What is read beside the metrics.
+     * The inputs of a report other than metrics.
      *
      * @param cpuNanos the CPU time of the process so far
      * @param cycle {@code block_builder.consume_cycle_duration}
@@ -117,9 +122,9 @@ public final class StatusReportBuilder {
             Duration cycle) {}
 
     /**
-     * The counters and the lag at some uptime.
+     * A snapshot of the counters and the consumer lag at one uptime.
      *
-     * @param refusals of the {@link #REFUSAL_WINDOW} before it, however few
+     * @param refusals all refusals in the preceding {@link #REFUSAL_WINDOW}, however few
      */
     private record Sample(
             Duration uptime,
@@ -151,12 +156,12 @@ public final class StatusReportBuilder {
     private boolean wasStarting;
     private int refusalTurn;
 
-    /** When a counter was last seen to grow. */
+    /** Tracks when a counter last increased. */
     private static final class LastIncrease {
         private double value;
         private Duration at;
 
-        /** The time since then; empty if it is still 0. */
+        /** Returns the time since the counter last increased; empty if it is still 0. */
         Optional<Duration> age(double current, Duration now) {
             if (current > value) {
                 at = now;
@@ -166,7 +171,7 @@ public final class StatusReportBuilder {
         }
     }
 
-    /** Creates the check of a process whose uptime is zero. */
+    /** Creates the builder for a process that has just started. */
     public StatusReportBuilder(Target target, MeterRegistry metrics, Sources sources) {
         this.component = ComponentDescription.of(target);
         this.meters = new MeterValues(metrics);
@@ -186,7 +191,8 @@ public final class StatusReportBuilder {
     }
 
     /**
-     * Returns a report without the instance's identity. Call it at least each {@link #INTERVAL}.
+     * Returns a report without the instance's identity. Call it at least once per {@link
+     * #INTERVAL}.
      */
     public synchronized InstanceReport.Builder report(Duration uptime) {
         Sample previous = window.getLast();
@@ -267,7 +273,7 @@ public final class StatusReportBuilder {
         return spans.refusalsSince(old.spans, old.secondsUntil(uptime), share);
     }
 
-    /** Adds as many as fit. The others come first in the next report. */
+    /** Adds as many refusals as fit into the report. The others come first in the next one. */
     private void addRefusals(Sample now, InstanceReport.Builder report) {
         List<TenantRefusal> all = recentRefusals(now.spans, now.uptime, IngestTotals.REFUSED_SHARE);
         int room =
@@ -290,12 +296,13 @@ public final class StatusReportBuilder {
         String unready = readiness.notReady().orElse("");
         if (!unready.isEmpty()) {
             found.put(Kind.UNREADY, unready);
-            // A long shutdown_delay is no problem.
+            // A process that is waiting out its shutdown_delay counts as stopped, not as unready.
             report.setStopped(readiness.isStopping());
             report.setStarting(readiness.isStarting());
         }
         if (wasStarting && !report.getStarting()) {
-            // Others can connect only now, so the time of the start does not count.
+            // Other components can connect only from now on, so startup time does not count as
+            // unready.
             onsets.remove(Kind.UNREADY);
         }
         wasStarting = report.getStarting();
@@ -331,14 +338,14 @@ public final class StatusReportBuilder {
     }
 
     /**
-     * The sample from which failures count. Those of an outage must not become a second problem
-     * when it ends.
+     * Returns the sample from which failures count. Failures during an outage must not become a
+     * second problem when it ends.
      */
     private Sample afterOutage(Sample oldest, Sample now, Map<Kind, String> found) {
-        // A bucket that denies one kind of request is briefly without a success, too.
+        // A bucket that denies only one kind of request also looks unreachable for a short time.
         Duration withoutBucket = now.uptime.minus(onsets.getOrDefault(Kind.BUCKET, now.uptime));
         if (found.containsKey(Kind.KAFKA) || withoutBucket.compareTo(LONG_OUTAGE) >= 0) {
-            // Requests that are under way still fail after its end.
+            // Requests that are in flight still fail after the outage has ended.
             outageEnds = now.uptime.plus(INTERVAL.multipliedBy(3));
         }
         if (now.uptime.compareTo(outageEnds) < 0) {
@@ -354,7 +361,8 @@ public final class StatusReportBuilder {
                 || refused > IngestTotals.REFUSED_SHARE * (refused + now.work - old.work)) {
             found.put(
                     Kind.REFUSED_SPANS,
-                    // The average of a minute would show a burst as below its limit.
+                    // Use the peak, since a one-minute average would show a burst as below its
+                    // limit.
                     Stream.concat(Stream.of(now), window.reversed().stream())
                             .filter(sample -> sample.uptime.compareTo(old.uptime) > 0)
                             .flatMap(sample -> sample.refusals.stream())
@@ -434,7 +442,7 @@ public final class StatusReportBuilder {
         }
     }
 
-    /** The column "Scale it when" of {@code docs/kafka.md}. */
+    /** Checks the scaling conditions in the column "Scale it when" of {@code docs/kafka.md}. */
     private void checkCapacity(InstanceReport.Builder report, Map<Kind, String> found) {
         String busy =
                 report.getCpuCores() > FULL * report.getCpuLimitCores()

@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Sends reports over one stream for each receiver, without waiting. A broken stream is opened again
- * for the next report; the connection's keepalive breaks a silent one. Thread-safe.
+ * Sends status reports over one gRPC stream for each receiver, without blocking. A broken stream is
+ * reopened for the next report, and keepalive breaks a stream that hangs. Thread-safe.
  *
  * @param <R> a receiver's address
  */
@@ -27,7 +27,10 @@ public final class StatusReportSender<R> implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StatusReportSender.class);
 
-    /** A minute's worth. Processes start in any order, so a shorter failure is ordinary. */
+    /**
+     * The failed reports of one minute. Processes start in any order, so shorter failures are
+     * normal.
+     */
     private static final int FAILURES_BEFORE_WARNING = 12;
 
     /** Creates a client without connecting. */
@@ -64,7 +67,10 @@ public final class StatusReportSender<R> implements AutoCloseable {
         }
     }
 
-    /** Takes the current receivers, which must not block. An open stream outlasts its listing. */
+    /**
+     * Creates a sender. {@code receivers} must not block; a stream stays open after its receiver is
+     * no longer listed.
+     */
     public StatusReportSender(Supplier<List<R>> receivers, Connector<R> connector) {
         this.receivers = receivers;
         this.connector = connector;

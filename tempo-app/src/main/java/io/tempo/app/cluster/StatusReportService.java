@@ -17,11 +17,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-/** Receives the reports of other processes. Thread-safe. */
+/** The gRPC service that receives status reports from other processes. Thread-safe. */
 public final class StatusReportService extends ReportsGrpc.ReportsImplBase
         implements AutoCloseable {
 
-    /** Senders stay below it. Receivers of version 0.12 have the same limit. */
+    /**
+     * The size limit of a report, which senders respect. Receivers of version 0.12 have the same
+     * limit.
+     */
     static final int MAX_REPORT_BYTES = 32 << 10;
 
     private final Predicate<InstanceReport> receiver;
@@ -29,8 +32,8 @@ public final class StatusReportService extends ReportsGrpc.ReportsImplBase
     private volatile boolean closed;
 
     /**
-     * Takes a receiver that does not block, and returns false for a report of another deployment
-     * mode.
+     * Creates the service. {@code receiver} must not block, and returns false for a report of
+     * another deployment mode.
      */
     public StatusReportService(Predicate<InstanceReport> receiver) {
         this.receiver = receiver;
@@ -101,7 +104,7 @@ public final class StatusReportService extends ReportsGrpc.ReportsImplBase
         }
     }
 
-    /** Ends the streams, for which a stopping server would wait. */
+    /** Ends the open streams, which would otherwise delay the server's shutdown. */
     @Override
     public void close() {
         closed = true;

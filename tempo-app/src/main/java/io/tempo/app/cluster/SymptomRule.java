@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A symptom that is a problem of its own after some seconds.
+ * A rule that turns an instance's symptom into a cluster problem once it has lasted for some
+ * seconds.
  *
  * @param cause a format that takes the names of the instances
  */
 record SymptomRule(Kind kind, long seconds, String cause, String effect, String nextStep) {
 
-    /** In the order in which their problems are listed. */
+    /** All rules, in the order in which their problems are listed. */
     static final List<SymptomRule> ALL =
             List.of(
                     new SymptomRule(
@@ -87,7 +88,7 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
         return one.seconds(kind) >= seconds;
     }
 
-    /** The problem of one or more instances that match. */
+    /** Creates the problem for one or more instances that match this rule. */
     ClusterProblem problemOf(List<InstanceStatus> some) {
         return new ClusterProblem(
                 kind.name().toLowerCase(Locale.ROOT),

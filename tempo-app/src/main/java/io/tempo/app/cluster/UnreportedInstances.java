@@ -9,6 +9,8 @@ import java.util.List;
 @FunctionalInterface
 public interface UnreportedInstances {
 
-    /** Returns those beyond the ones that are known from reports; may block for a few seconds. */
+    /**
+     * Returns the instances that are not among the {@code known} ones; may block for a few seconds.
+     */
     List<InstanceStatus> find(List<InstanceStatus> known);
 }

@@ -2,7 +2,7 @@ package io.tempo.app.config;
 
 import picocli.CommandLine.Command;
 
-/** {@code tempo config}. */
+/** The command {@code tempo config}, which groups the subcommands for configuration files. */
 @Command(
         name = "config",
         mixinStandardHelpOptions = true,

@@ -16,7 +16,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** {@code tempo config migrate}. */
+/** The command {@code tempo config migrate}, which converts a Tempo 2 configuration for Tempo 3. */
 @Command(
         name = "migrate",
         mixinStandardHelpOptions = true,

@@ -17,7 +17,8 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * A shop of eleven services. These are the things to find in its traces:
+ * Simulates the traces of an online shop with eleven services. They contain these faults and
+ * features:
  *
  * <ul>
  *   <li>orders with {@code qty=0}, all of one tenant, violate a database constraint;
@@ -41,7 +42,7 @@ public final class DemoShop {
     /** The rollout of the cart's new version began this long before the shop was created. */
     static final Duration RELEASE_AGO = Duration.ofMinutes(12);
 
-    /** For so long both versions serve requests. */
+    /** How long both versions of the cart serve requests. */
     private static final Duration ROLLOUT = Duration.ofMinutes(3);
 
     private static final List<String> TENANTS = List.of("acme", "globex", "initech", "umbrella");
@@ -57,10 +58,10 @@ public final class DemoShop {
     private final Instant outage;
     private final Instant release;
 
-    /** Of the request that is being recorded. */
+    /** The tenant of the request that is being recorded. */
     private String tenant = "";
 
-    /** A shop whose outage and release were shortly before {@code now}. */
+    /** Creates a shop whose outage and release happened shortly before {@code now}. */
     public DemoShop(long seed, Instant now) {
         random = new Random(seed);
         recorder = new DemoSpanRecorder(random);
@@ -68,7 +69,10 @@ public final class DemoShop {
         release = now.minus(RELEASE_AGO);
     }
 
-    /** The whole traces of the requests that begin in a period: two a second on average. */
+    /**
+     * Returns the complete traces of the requests that begin in a period: two per second on
+     * average.
+     */
     public ExportTraceServiceRequest traffic(Instant from, Instant to) {
         for (Instant at = next(from); at.isBefore(to); at = next(at)) {
             int kind = random.nextInt(100);
@@ -419,7 +423,7 @@ public final class DemoShop {
                 });
     }
 
-    /** A customer's request to the storefront. */
+    /** Records a customer's request to the storefront. */
     private void request(
             Instant at, String method, String route, String target, Predicate<Operation> handler) {
         recorder.trace(
@@ -429,7 +433,7 @@ public final class DemoShop {
                 server -> serve(server.with("tenant.id", tenant), method, route, target, handler));
     }
 
-    /** An HTTP call: a client span, and the server span of the other service. */
+    /** Records an HTTP call: a client span, and the server span of the other service. */
     private static boolean call(
             Operation caller,
             String service,

@@ -54,7 +54,7 @@ final class DemoSpanRecorder {
                 .run(body);
     }
 
-    /** Takes the spans that were recorded since the last call. */
+    /** Removes and returns the spans that were recorded since the last call. */
     ExportTraceServiceRequest export() {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
         finished.forEach((pod, spans) -> {
@@ -73,7 +73,7 @@ final class DemoSpanRecorder {
         return request.build();
     }
 
-    /** A span that is under way. Its children run one after the other and advance its clock. */
+    /** A span in progress. Its children run one after the other and advance its clock. */
     final class Operation {
 
         private final String service;
@@ -130,7 +130,7 @@ final class DemoSpanRecorder {
             nowNanos = Math.max(nowNanos, child.nowNanos);
         }
 
-        /** Takes a log-normal time with this median. */
+        /** Advances the span's clock by a log-normally distributed time with this median. */
         Operation work(double millis) {
             return exactly(millis * Math.exp(0.35 * random.nextGaussian()));
         }

@@ -1,8 +1,8 @@
 package io.tempo.app.demo;
 
 /**
- * What follows the first line in the stack traces of the shop's exceptions. As in a real Spring
- * application, a few of its own frames lie among many of libraries.
+ * The stack frames of the demo shop's exceptions. As in a real Spring application, a few of the
+ * shop's own frames lie among many of libraries.
  */
 final class DemoStackTraces {
 

@@ -35,7 +35,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** {@code tempo analyse}. */
+/** The command {@code tempo analyse}, which shows what takes the bytes in a sample of traces. */
 @Command(
         name = "analyse",
         mixinStandardHelpOptions = true,
@@ -179,7 +179,9 @@ public final class AnalyseCommand implements Callable<Integer> {
                 out);
     }
 
-    /** A table with the share and the bytes, further numbers, and then texts. */
+    /**
+     * Creates a table with columns for the share and the bytes, then further numbers, then texts.
+     */
     private static Table table(List<String> numbers, String... texts) {
         return new Table(
                 Stream.concat(

@@ -12,15 +12,17 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Texts of some columns in valid UTF-8, and attribute values of any type as text: numbers in
- * decimal, arrays and nested values as JSON. Not thread-safe.
+ * Converts the strings and attribute values of span columns to valid UTF-8 text, and numbers these
+ * texts. Numbers become decimal, and arrays and nested values become JSON. Not thread-safe.
  */
 final class AttributeTexts {
 
     private final SpanColumns columns;
     private final ByteDictionary texts = new ByteDictionary();
 
-    /** For each string id of the columns, its id here plus one; 0 if it has none yet. */
+    /**
+     * Maps each string ID of the columns to its ID in this class plus one; 0 if it has none yet.
+     */
     private final int[] known;
 
     AttributeTexts(SpanColumns columns) {
@@ -28,7 +30,7 @@ final class AttributeTexts {
         this.known = new int[columns.strings.size()];
     }
 
-    /** All texts that have an id. */
+    /** Returns all texts that have been given an ID. */
     ByteStrings strings() {
         return texts.strings();
     }
@@ -37,7 +39,7 @@ final class AttributeTexts {
         return texts.intern(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The id of a text of the columns. */
+    /** Returns this class's ID for a string of the columns. */
     int id(int string) {
         if (known[string] == 0) {
             known[string] = id(columns.strings.text(string)) + 1;
@@ -45,7 +47,7 @@ final class AttributeTexts {
         return known[string] - 1;
     }
 
-    /** The id of an attribute's value. */
+    /** Returns the ID of an attribute value's text. */
     int id(byte type, long value) {
         return switch (type) {
             case ValueType.STRING -> id((int) value);
@@ -55,7 +57,7 @@ final class AttributeTexts {
         };
     }
 
-    /** An attribute's value. */
+    /** Returns an attribute's value as text. */
     String text(byte type, long value) {
         return switch (type) {
             case ValueType.STRING -> columns.strings.text((int) value);
@@ -90,7 +92,10 @@ final class AttributeTexts {
         return json.append(']').toString();
     }
 
-    /** As DuckDB writes a double as text or in JSON, so that the view of blocks has the same. */
+    /**
+     * Formats a double as DuckDB does in text or JSON, so that exports equal the SQL view of
+     * blocks.
+     */
     static String decimal(double value, boolean inJson) {
         if (value == 0 || !Double.isFinite(value)) {
             String text = Double.toString(value);

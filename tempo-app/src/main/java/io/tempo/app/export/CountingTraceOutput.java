@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Counts the traces and spans that are written to another output, and says what they lack. */
+/** Counts the traces and spans that are written to another output, and warns of incomplete ones. */
 final class CountingTraceOutput implements TraceOutput {
 
     private final TraceOutput output;

@@ -50,7 +50,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.zip.GZIPOutputStream;
 
-/** {@code tempo export}. */
+/** The command {@code tempo export}, which writes traces to a file. */
 @Command(
         name = "export",
         mixinStandardHelpOptions = true,
@@ -161,7 +161,7 @@ public final class ExportCommand implements Callable<Integer> {
         return file != null && file.toString().matches("(?is).*\\." + extension);
     }
 
-    /** Empty if the arguments name traces. */
+    /** Returns the TraceQL query; empty if the arguments are trace IDs. */
     private Optional<String> queryText() {
         if (selection.size() == 1) {
             String text = FreeTextTranslator.withoutHeading(selection.getFirst());
@@ -247,7 +247,7 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    /** Writes the export, says what became of it, and returns the exit code. */
+    /** Writes the export, prints a summary, and returns the exit code. */
     private int write(ExportSource source, Format chosen)
             throws IOException, CommandFailedException {
         try (OutputFile destination = new OutputFile(file)) {

@@ -26,7 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** {@code tempo import}. */
+/** The command {@code tempo import}, which sends files of saved traces to a server. */
 @Command(
         name = "import",
         mixinStandardHelpOptions = true,
@@ -71,7 +71,7 @@ public final class ImportCommand implements Callable<Integer> {
     /**
      * Returns whether all spans of the file were stored.
      *
-     * @throws CommandFailedException if the server fails, which later files would meet too
+     * @throws CommandFailedException if the server fails; later files would then fail too
      */
     private boolean importFile(Path file, SpanUpload upload) throws CommandFailedException {
         String name = Cells.clean(file.toString());

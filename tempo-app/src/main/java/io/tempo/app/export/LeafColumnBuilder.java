@@ -7,7 +7,7 @@ import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.util.Arrays;
 
-/** Collects the entries of a leaf column. Not thread-safe. */
+/** Collects the values and levels of one Parquet leaf column. Not thread-safe. */
 final class LeafColumnBuilder {
 
     private final Leaf leaf;

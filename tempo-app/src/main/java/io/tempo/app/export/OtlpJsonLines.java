@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * A file of OTLP/JSON as the OpenTelemetry specification describes it for file exporters: each line
- * is a request with a trace, or with a part of a large one.
+ * Writes OTLP/JSON lines, the OpenTelemetry specification's format for file exporters. Each line is
+ * a request with one trace, or with a part of a large one.
  */
 final class OtlpJsonLines implements TraceOutput {
 

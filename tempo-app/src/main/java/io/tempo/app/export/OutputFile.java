@@ -17,8 +17,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Where an export goes. A file is written under another name and then renamed, so that it is never
- * half replaced. Pipes and devices are written directly. Not thread-safe.
+ * The destination of an export. A file is written under a temporary name and then renamed, so that
+ * it is replaced atomically. Pipes and devices are written directly. Not thread-safe.
  */
 final class OutputFile implements AutoCloseable {
 
@@ -31,7 +31,7 @@ final class OutputFile implements AutoCloseable {
 
     private final Path unfinished;
 
-    /** Takes null for standard output. */
+    /** Creates the destination for a path, or for standard output if it is null. */
     OutputFile(Path named) throws IOException {
         this.named = named;
         // /dev/stdout is a link to whichever file the shell has opened.
@@ -50,7 +50,10 @@ final class OutputFile implements AutoCloseable {
                                                 ThreadLocalRandom.current().nextInt()));
     }
 
-    /** Unlike {@link Path#toRealPath}, also to a file that does not exist yet. */
+    /**
+     * Resolves symbolic links. Unlike {@link Path#toRealPath}, it also works if the target does not
+     * exist yet.
+     */
     private static Path followLinks(Path path) throws IOException {
         Path file = path;
         for (int links = 0; Files.isSymbolicLink(file); links++) {
@@ -76,7 +79,7 @@ final class OutputFile implements AutoCloseable {
         return Files.mismatch(target, unfinished) < 0;
     }
 
-    /** Opens it, once; to be closed by the caller. */
+    /** Opens the output. Call it only once; the caller closes the stream. */
     OutputStream open() throws IOException {
         if (isStream()) {
             return named == null
@@ -92,7 +95,7 @@ final class OutputFile implements AutoCloseable {
         if (old == null || !Files.exists(target)) {
             return Files.newOutputStream(unfinished, StandardOpenOption.CREATE_NEW);
         }
-        // Spans may be confidential: nobody may open the new file who cannot read the old one.
+        // Spans may be confidential, so the new file must not be more readable than the old one.
         Files.createFile(
                 unfinished,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -105,7 +108,7 @@ final class OutputFile implements AutoCloseable {
         Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Keeps what was written under another name, which it returns. */
+    /** Keeps an incomplete export under another name, and returns that path. */
     Path keepAsPartial() throws IOException {
         finish();
         return Files.move(
@@ -127,7 +130,7 @@ final class OutputFile implements AutoCloseable {
             view.setPermissions(old.permissions());
             view.setOwner(old.owner());
         } catch (FileSystemException notAllowed) {
-            // The file stays ours, and private if its group would differ.
+            // The file keeps this process's owner, and stays private if its group would differ.
         }
     }
 

@@ -29,13 +29,13 @@ import java.util.concurrent.Future;
 /**
  * Fetches traces from a running server by their IDs, in all stored time. Skips unknown IDs.
  *
- * <p>It asks for batches, so that the server decompresses a Parquet page once for all its traces.
+ * <p>It requests batches, so that the server decompresses a Parquet page once for all its traces.
  * If a batch fails or is incomplete, its traces are fetched one by one. That works with Tempo and
- * with any size of trace, and tells which traces lack spans.
+ * with traces of any size, and shows which traces lack spans.
  */
 final class ServerTraceFetcher implements ExportSource {
 
-    /** Traces that are fetched concurrently, if they come one by one. */
+    /** The number of concurrent requests when traces are fetched one by one. */
     private static final int REQUESTS = 4;
 
     private static final int FIRST_BATCH = 128;
@@ -69,7 +69,7 @@ final class ServerTraceFetcher implements ExportSource {
 
     @Override
     public void read(TraceOutput output) throws IOException, CommandFailedException {
-        // Blocks are sorted by ID, so neighbours share their pages.
+        // Blocks are sorted by trace ID, so adjacent IDs share Parquet pages.
         List<TraceId> rest = ids.stream().sorted().toList();
         int size = FIRST_BATCH;
         while (!rest.isEmpty()) {
@@ -83,7 +83,7 @@ final class ServerTraceFetcher implements ExportSource {
                 size = batch.size() / 2;
                 continue;
             } catch (CommandFailedException e) {
-                // If that is not specific to batches, the first single lookup reports it.
+                // If the failure is not specific to batches, the first single lookup reports it.
             }
             if (served.isPresent()) {
                 write(served.get().columns(), output);
@@ -116,16 +116,16 @@ final class ServerTraceFetcher implements ExportSource {
                 threads.shutdownNow();
             }
         }
-        // Alone, each has all the memory.
+        // Fetch large traces one at a time, so that each can use all the memory.
         for (TraceId id : large.stream().sorted().toList()) {
             write(largeTrace(id), output);
         }
     }
 
-    /** An answer of the server. */
+    /** The server's response for one trace ID. */
     private record Answer(String id, TraceLookupResponse trace) {}
 
-    /** Adds the ID to {@code large} instead if the trace exceeds its share of the memory. */
+    /** Fetches a trace, or adds its ID to {@code large} if it exceeds its share of the memory. */
     private Optional<Answer> smallTrace(TraceId id, Queue<TraceId> large)
             throws CommandFailedException {
         try {
@@ -173,7 +173,7 @@ final class ServerTraceFetcher implements ExportSource {
 
     private void write(Answer answer, TraceOutput output) throws IOException {
         if (lacksStoredSpans(answer.trace)) {
-            // Unread data is the same for most traces, and is named once.
+            // Most traces have the same warning about unreadable data, so it is printed once.
             String message = answer.trace.message();
             notices.partial(
                     message.startsWith(TraceResponseWriter.UNREADABLE)
@@ -187,7 +187,10 @@ final class ServerTraceFetcher implements ExportSource {
         output.write(columns, TraceLayout.of(columns));
     }
 
-    /** The body tells, since the headers of a large trace are sent before all of it is read. */
+    /**
+     * Returns whether the body says that stored spans are missing. The headers of a large trace are
+     * sent too early to say so.
+     */
     private static boolean lacksStoredSpans(TraceLookupResponse response) {
         // The note on truncated attributes is always the last one.
         return response.isPartial()

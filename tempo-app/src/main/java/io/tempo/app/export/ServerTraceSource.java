@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.SequencedSet;
 
 /**
- * The matching traces of a running server that start in a time range. Searches for them page by
+ * Exports the matching traces of a time range from a running server. It searches for them page by
  * page, and fetches them by their IDs.
  *
- * @param query its hints are left out, since they may sample or limit a search
+ * @param query the query, whose hints are removed since they may sample or limit a search
  * @param pageSize the limit of each search
  */
 record ServerTraceSource(
@@ -37,7 +37,10 @@ record ServerTraceSource(
     private static final int PAGE_SIZE = 1000;
     private static final String FIRST_PAGE = "first";
 
-    /** A trace that gets spans during the export can be on a later page again. */
+    /**
+     * How many exported IDs are remembered. A trace that gets spans during the export can reappear
+     * on a later page.
+     */
     private static final int REMEMBERED = 100_000;
 
     ServerTraceSource(
@@ -62,7 +65,7 @@ record ServerTraceSource(
             if (response.nextPage() == null
                     && page.equals(FIRST_PAGE)
                     && response.traces().size() >= limit) {
-                // Tempo has no pages, so one search must return all traces.
+                // Tempo has no pagination, so one search must return all traces.
                 limit = Math.multiplyExact(limit, 2);
             } else {
                 page = response.nextPage();
@@ -82,7 +85,7 @@ record ServerTraceSource(
     /**
      * Writes a uniform sample of the traces.
      *
-     * @return the share of all traces that it has, from 0 to 1
+     * @return the sample's share of all traces, from 0 to 1
      */
     double readSample(int traces, TraceOutput output) throws IOException, CommandFailedException {
         SequencedSet<TraceId> sample = new LinkedHashSet<>();
@@ -111,7 +114,7 @@ record ServerTraceSource(
         return share;
     }
 
-    /** What is needed of the response to a search. */
+    /** The fields of a search response that an export needs. */
     record SearchResponse(List<Trace> traces, String nextPage) {
         record Trace(String traceID, long startTimeUnixNano) {
             TraceId id() {
@@ -139,8 +142,9 @@ record ServerTraceSource(
     }
 
     /**
-     * A filter on single spans is tested only on the fragments in the time range, and would miss a
-     * trace whose matching span comes later. An aggregate makes the server join the fragments.
+     * Returns the query in a form that is evaluated on whole traces. A plain span filter sees only
+     * the fragments in the time range, and would miss a matching span that comes later. An
+     * aggregate makes the server join the fragments.
      */
     private String onWholeTraces() {
         String text = query.body().text();

@@ -48,22 +48,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A CSV file (RFC 4180) for spreadsheets, with a row for each span and a column for each attribute.
- * The headings are known only at the end, so the spans wait in a temporary file.
+ * Writes a CSV file (RFC 4180) for spreadsheets, with a row for each span and a column for each
+ * attribute. The header is known only at the end, so the spans are buffered in a temporary file.
  */
 final class SpanCsvFile implements TraceOutput {
 
     /**
-     * Where a spreadsheet would see a formula begin. With other regional settings, it starts cells
-     * at semicolons, tabs and line breaks too. Also the start of a text, such as an ID, that would
-     * lose digits as a number. The web UI has the same rule in {@code csv.ts}.
+     * Matches the positions where a spreadsheet would see the start of a formula. With some
+     * regional settings, cells also start at semicolons, tabs and line breaks. It also matches the
+     * start of a text, such as an ID, that would lose digits as a number. The web UI has the same
+     * rule in {@code csv.ts}.
      */
     static final Pattern MISREAD =
             Pattern.compile(
                     "(?<=^|[;\\x00-\\x1f])(?=[ \"]*[-=+@\\uff0d\\uff1d\\uff0b\\uff20])"
                             + "|^(?=(?:0\\d+|\\d{16,}|\\d+[eE]\\d+)$)");
 
-    /** Excel puts the rest of a longer text into further cells. */
+    /**
+     * The longest text in a cell. Excel would spill the rest of a longer one into further cells.
+     */
     private static final int MAX_CELL_LENGTH = 32_767;
 
     private static final int MAX_ATTRIBUTE_COLUMNS = 1000;
@@ -173,7 +176,7 @@ final class SpanCsvFile implements TraceOutput {
         return Ascii.truncate(safe, MAX_CELL_LENGTH, "…");
     }
 
-    /** Is false only where {@link #MISREAD} finds nothing, and costs a fraction of it. */
+    /** A cheap precheck for {@link #MISREAD}: returns false only if that pattern cannot match. */
     static boolean mayBeMisread(String text) {
         boolean beginsCell = true;
         boolean isNumber = true;
@@ -194,7 +197,7 @@ final class SpanCsvFile implements TraceOutput {
         return isNumber && !text.isEmpty();
     }
 
-    /** The cells of some spans. */
+    /** Formats the CSV rows of one batch of spans. */
     private final class Rows {
 
         private final SpanColumns c;
@@ -203,12 +206,12 @@ final class SpanCsvFile implements TraceOutput {
         /** The position of each key among the attributes' columns. */
         private final Map<String, Integer> positions;
 
-        /** By the ID of a key, its position; -1 if it has no column. Texts repeat in most rows. */
+        /** Caches each key's column by the key's string ID; -1 if it has no column. */
         private final Map<Integer, Integer> resourcePositions = new HashMap<>();
 
         private final Map<Integer, Integer> spanPositions = new HashMap<>();
 
-        /** By the ID of a text, its cell; null until it is needed. */
+        /** Caches each text's formatted cell by its string ID; null until it is needed. */
         private final String[] cells;
 
         /** The cell of the previous span's trace. */
@@ -221,7 +224,7 @@ final class SpanCsvFile implements TraceOutput {
             cells = new String[columns.strings.size()];
         }
 
-        /** Must be called for each span in turn. */
+        /** Returns the cells of a span. Must be called for each span in order. */
         List<String> of(int span) {
             int resource = c.spanResource[span];
             int scope = c.spanScope[span];
@@ -264,7 +267,9 @@ final class SpanCsvFile implements TraceOutput {
             return json.isEmpty() ? "" : cell(json.toString());
         }
 
-        /** Adds those that have a column to {@code values}, and the rest to {@code others}. */
+        /**
+         * Adds the attributes that have a column to {@code values}, and the rest to {@code others}.
+         */
         private void addAttributes(
                 String scope,
                 Map<Integer, Integer> positionsInScope,
@@ -326,7 +331,10 @@ final class SpanCsvFile implements TraceOutput {
             return json;
         }
 
-        /** Maps and mixed lists are plain JSON here, and not in OTLP's form as in Parquet. */
+        /**
+         * Formats an attribute's value. Maps and mixed lists are plain JSON, not OTLP's JSON as in
+         * Parquet exports.
+         */
         private String value(AttributeColumns of, int attribute) {
             byte type = of.type()[attribute];
             long value = of.value()[attribute];
@@ -346,8 +354,8 @@ final class SpanCsvFile implements TraceOutput {
     }
 
     /**
-     * A formatter costs as much as the rest of a row, and most spans share their second with
-     * others.
+     * Formats a time, and caches its second. Formatting costs as much as the rest of a row, and
+     * most spans share their second with others.
      */
     private String time(long nanos) {
         long millis = Long.divideUnsigned(nanos, 1_000_000);

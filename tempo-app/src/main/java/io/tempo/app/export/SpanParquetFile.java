@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/** A Parquet file with a row for each span; log records are events. Buffers one row group. */
+/**
+ * Writes a Parquet file with a row for each span, in which log records become events. It buffers
+ * one row group.
+ */
 final class SpanParquetFile implements TraceOutput {
 
     private static final int ROWS = 1 << 16;

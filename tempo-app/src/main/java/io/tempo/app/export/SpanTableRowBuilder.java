@@ -61,7 +61,7 @@ final class SpanTableRowBuilder {
         }
     }
 
-    /** All spans of some columns, in their order; an entry of the list for each leaf. */
+    /** Converts all spans, in their order, and returns the data of each leaf column. */
     static List<LeafData> of(SpanColumns columns) {
         SpanTableRowBuilder rows = new SpanTableRowBuilder(columns);
         for (int span = 0; span < columns.spanCount; span++) {
@@ -98,7 +98,7 @@ final class SpanTableRowBuilder {
         leaves.get(leaf).add(0, value);
     }
 
-    /** The empty text has the id 0. */
+    /** Adds a text, or no value if it is the empty text, whose ID is 0. */
     private void addUnlessEmpty(int leaf, int text) {
         if (text == 0) {
             leaves.get(leaf).addNone(0, 0);
@@ -147,9 +147,9 @@ final class SpanTableRowBuilder {
     /**
      * Adds a map. For a duplicate key the last value wins, as in queries.
      *
-     * @param key the leaf of keys; that of values is the next
-     * @param repetition level of the map's first entry
-     * @param depth lists around the map
+     * @param key the leaf column of the keys; the values are in the next one
+     * @param repetition the repetition level of the map's first entry
+     * @param depth the number of lists around the map
      */
     private void addAttributes(
             int key, AttributeColumns attributes, int owner, int repetition, int depth) {
@@ -183,7 +183,7 @@ final class SpanTableRowBuilder {
         return texts.id(hex(id, length));
     }
 
-    /** A span's ID of so many bytes. */
+    /** Formats a span ID of the given number of bytes in hex. */
     static String hex(long id, int length) {
         return HexFormat.of().toHexDigits(id, 2 * Math.min(8, length));
     }

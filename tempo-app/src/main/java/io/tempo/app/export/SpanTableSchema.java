@@ -14,8 +14,8 @@ import io.tempo.core.parquet.schema.SchemaNode;
 import java.util.List;
 
 /**
- * The columns of a Parquet file with a row for each span. The views in {@code docs/sql.md} have the
- * same, so that queries run on both.
+ * The schema of exported Parquet files, with a row for each span. The views in {@code docs/sql.md}
+ * have the same columns, so that SQL queries run on both.
  */
 final class SpanTableSchema {
 
@@ -60,7 +60,7 @@ final class SpanTableSchema {
 
     private SpanTableSchema() {}
 
-    /** The ordinal of a leaf. */
+    /** Returns the index of the leaf column with this path. */
     static int leaf(String path) {
         return SCHEMA.leaf(path).ordinal();
     }
@@ -85,7 +85,7 @@ final class SpanTableSchema {
                 name, Repetition.REQUIRED, PhysicalType.INT64, Annotation.TIMESTAMP_MICROS);
     }
 
-    /** A map of texts, in the three levels that the format asks for. */
+    /** Returns the schema of a string map, in the three levels that Parquet requires. */
     private static SchemaNode attributes(String name) {
         return new SchemaNode.Group(
                 name,

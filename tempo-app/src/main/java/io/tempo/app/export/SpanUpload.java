@@ -17,7 +17,7 @@ final class SpanUpload implements TraceFileReader.Output {
 
     private static final int REQUEST_BYTES = 1 << 20;
 
-    /** The server refused a request. */
+    /** Thrown if the server refuses a request. */
     static final class ServerFailure extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -30,7 +30,7 @@ final class SpanUpload implements TraceFileReader.Output {
     private final TempoApiClient receiver;
     private final Consumer<String> warnings;
 
-    /** Concatenated protobuf requests form one request. */
+    /** The buffered spans. Concatenated protobuf requests form one valid request. */
     private final ByteArrayOutputStream request = new ByteArrayOutputStream();
 
     private int pending;
@@ -39,7 +39,10 @@ final class SpanUpload implements TraceFileReader.Output {
     private String reason = "";
     private TraceId firstTrace;
 
-    /** {@code warnings} gets the receiver's remarks on requests that it has stored. */
+    /**
+     * Creates an upload; {@code warnings} receives the receiver's warnings about requests that it
+     * has accepted.
+     */
     SpanUpload(TempoApiClient receiver, Consumer<String> warnings) {
         this.warnings = warnings;
         this.receiver = receiver;
@@ -99,12 +102,12 @@ final class SpanUpload implements TraceFileReader.Output {
         return refused;
     }
 
-    /** Why the first of the refused spans were refused. */
+    /** Returns the reason for the first refusal of spans. */
     String reason() {
         return reason;
     }
 
-    /** Null if the file had no valid span. */
+    /** Returns the ID of the file's first trace; null if it had no valid span. */
     TraceId firstTrace() {
         return firstTrace;
     }

@@ -53,8 +53,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Reads traces from object storage. Blocks are merged into a temporary one that has the wanted
- * traces, whole, and is read from its beginning to its end. Not thread-safe.
+ * Exports traces directly from object storage. It merges the blocks into a temporary block with
+ * only the wanted traces, each complete, and then reads that block sequentially. Not thread-safe.
  */
 final class StorageTraceSource {
 
@@ -85,7 +85,7 @@ final class StorageTraceSource {
     }
 
     /**
-     * The traces of the tenant that was named, or of the only one.
+     * Creates the source for the named tenant, or for the store's only tenant.
      *
      * @param named null if the user has named none
      */
@@ -101,7 +101,7 @@ final class StorageTraceSource {
         return new StorageTraceSource(storage, tenants.getFirst(), notices);
     }
 
-    /** The traces with some IDs, in all stored time. */
+    /** Selects the traces with these IDs, from all stored time. */
     ExportSource withIds(Set<TraceId> ids) {
         return output -> {
             List<BlockMeta> having = new ArrayList<>();
@@ -130,7 +130,7 @@ final class StorageTraceSource {
         return false;
     }
 
-    /** The traces that a query finds, and whose first span starts in a time range. */
+    /** Selects the traces that match a query, and whose first span starts in a time range. */
     ExportSource matching(Query query, Range<Instant> range) {
         MatchingTraces matching = MatchingTraces.of(query);
         return output -> read(() -> near(range), table -> others(table, matching, range), output);
@@ -139,8 +139,9 @@ final class StorageTraceSource {
     /**
      * Writes a uniform sample of the traces whose first span starts in a time range.
      *
-     * @param traces about how many; fewer if traces are split among blocks
-     * @return the share of all traces that it has, from 0 to 1
+     * @param traces the approximate size of the sample; it is smaller if traces are split among
+     *     blocks
+     * @return the sample's share of all traces, from 0 to 1
      */
     double readSample(int traces, Range<Instant> range, TraceOutput output)
             throws IOException, CommandFailedException {
@@ -159,7 +160,10 @@ final class StorageTraceSource {
         return share;
     }
 
-    /** A trace counts once for each block in which a fragment of it starts in the range. */
+    /**
+     * Counts the traces of a range. A trace counts once for each block in which a fragment of it
+     * starts in the range.
+     */
     private long countIn(Range<Instant> range) {
         long from = nanos(range.lowerEndpoint());
         long to = nanos(range.upperEndpoint());
@@ -204,8 +208,9 @@ final class StorageTraceSource {
     }
 
     /**
-     * The blocks that may have fragments of the traces of a time range. A trace can go on for any
-     * time, so they grow with {@link #latestEndNanos}: in steps that double, to keep merges few.
+     * Returns the blocks that may have fragments of a time range's traces. A trace can be
+     * arbitrarily long, so the selection grows with {@link #latestEndNanos}, in doubling steps to
+     * keep merges few.
      */
     private List<BlockMeta> near(Range<Instant> range) {
         long end = nanos(range.upperEndpoint());
@@ -250,7 +255,8 @@ final class StorageTraceSource {
     }
 
     /**
-     * Merges again for as long as a merge changes the inputs: it may find damage or long traces.
+     * Merges the inputs and writes the result. Repeats the merge if it changes the inputs, by
+     * finding a damaged block or a long trace.
      */
     private void read(Supplier<List<BlockMeta>> inputs, DropFilter others, TraceOutput output)
             throws IOException, CommandFailedException {
@@ -293,13 +299,14 @@ final class StorageTraceSource {
         return readers;
     }
 
-    /** Returns null if no trace is left. */
+    /** Merges blocks into a temporary one; returns null if no trace is left. */
     private BlockMeta merge(List<BlockReader> readers, DropFilter others, BlockStore to)
             throws IOException {
         List<BlockMeta> metas = readers.stream().map(BlockReader::meta).toList();
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), tenant.value(), BlockVersion.VPARQUET5)
-                        // Columns are copied where they are the same.
+                        // Keep the inputs' dedicated columns, since identical columns can be
+                        // copied.
                         .withDedicatedColumns(metas.getLast().dedicatedColumns())
                         .withLineage(BlockLineage.of(metas));
         return new BlockMerger(spec, others, to::create, _ -> Runtime.getRuntime().maxMemory() / 4)

@@ -20,7 +20,7 @@ record TemporaryFolder(Path path, Thread atExit) implements AutoCloseable {
         try {
             FileTrees.delete(folder);
         } catch (IOException left) {
-            // The system cleans its folder for temporary files itself.
+            // Ignored: the operating system cleans its temporary folder itself.
         }
     }
 

@@ -5,7 +5,7 @@ import io.tempo.core.columns.TraceLayout;
 
 import java.io.IOException;
 
-/** A file that traces are written to. For one thread. */
+/** Writes traces to an export file in one format. Not thread-safe. */
 interface TraceOutput extends AutoCloseable {
 
     /** Adds the traces of a layout. */

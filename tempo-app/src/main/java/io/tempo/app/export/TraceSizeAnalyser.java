@@ -16,10 +16,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Adds up traces to an {@link TraceSizeAnalysis}. Not thread-safe. */
+/** Aggregates traces into a {@link TraceSizeAnalysis}. Not thread-safe. */
 final class TraceSizeAnalyser implements TraceOutput {
 
-    /** Stands for the name of logged exceptions, which are stored like spans but are none. */
+    /**
+     * The name under which log records are counted. They are stored like spans, but are not spans.
+     */
     private static final String LOG_RECORDS = "(log records)";
 
     private final Map<String, ServiceTotals> services = new HashMap<>();
@@ -59,7 +61,7 @@ final class TraceSizeAnalyser implements TraceOutput {
         private final TraceLayout layout;
         private final EncodedSizes sizes;
 
-        /** That of the resource which is being added. */
+        /** The totals of the service whose resource is being added. */
         private ServiceTotals service;
 
         Batch(SpanColumns columns, TraceLayout layout) {
@@ -134,7 +136,7 @@ final class TraceSizeAnalyser implements TraceOutput {
     }
 
     /**
-     * The totals so far.
+     * Returns the analysis of the traces that were written so far.
      *
      * @param sampleShare the share of all traces that was written, from 0 to 1
      */

@@ -3,11 +3,11 @@ package io.tempo.app.export;
 import java.util.List;
 
 /**
- * What takes the bytes in a sample of traces, and how each service is instrumented. {@code tempo
- * analyse --json} prints it. Bytes are those of OTLP's protobuf, before compression. Lists have the
- * largest first, and shares are from 0 to 1.
+ * The result of {@code tempo analyse}: which services, span names and attributes take the bytes in
+ * a sample of traces, and how each service is instrumented. Bytes are those of uncompressed OTLP
+ * protobuf. Lists have the largest first, and shares are from 0 to 1.
  *
- * @param attributes their bytes are also part of those of the services
+ * @param attributes the attributes, whose bytes are also included in those of the services
  */
 record TraceSizeAnalysis(
         Sample sample,
@@ -18,12 +18,12 @@ record TraceSizeAnalysis(
     /**
      * The size of the sample.
      *
-     * @param share of all traces of the time range; an estimate unless it is 1
+     * @param share the sample's share of all traces in the time range; an estimate unless it is 1
      */
     record Sample(long traces, long spans, long bytes, double share) {}
 
     /**
-     * The spans of a service, with their resources and scopes.
+     * The size of one service's spans, including their resources and scopes.
      *
      * @param keys the distinct attribute keys
      * @param names the distinct span names
@@ -38,11 +38,13 @@ record TraceSizeAnalysis(
             int names,
             double orphanShare) {}
 
-    /** The spans of a name in a service, with their attributes, events and links. */
+    /**
+     * The size of one service's spans with one name, including their attributes, events and links.
+     */
     record SpanName(String service, String name, long bytes, double share, long spans) {}
 
     /**
-     * The keys and values of an attribute.
+     * The size of one attribute's keys and values.
      *
      * @param key with its scope, as in TraceQL
      * @param count how often it occurs; in a resource, once for each trace

@@ -13,11 +13,11 @@ import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The directory {@code peers} below {@code live_store.wal.path}. Its file {@code name} has the
- * instance's name, by which a restarted process recognizes its earlier incarnation.
+ * The directory {@code peers} below {@code live_store.wal.path}. Its file {@code name} stores the
+ * replica's name, by which a restarted process recognizes its previous run (incarnation).
  *
  * @param name the host's name at the first start, and a random {@link #suffix}
- * @param scratch for files that no later process needs
+ * @param scratch a folder for temporary files, which no later process needs
  */
 public record PeerDirectory(String name, Path scratch, DirectoryLock lock)
         implements AutoCloseable {
@@ -55,7 +55,7 @@ public record PeerDirectory(String name, Path scratch, DirectoryLock lock)
         return name;
     }
 
-    /** The random end of the name, with its hyphen. */
+    /** Returns the random suffix of the name, including its hyphen. */
     public String suffix() {
         return name.substring(name.lastIndexOf('-'));
     }

@@ -21,8 +21,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Recent spans of an instance among peers. Each running instance reports its own to a redaction;
- * this adds the wait for instances that have ended with spans in their logs. Thread-safe.
+ * Tells a redaction which of a replica's spans are not in stored blocks yet. Each running replica
+ * reports its own spans. This class also makes the redaction wait for stopped replicas whose logs
+ * still have spans. Thread-safe.
  */
 public final class PeerRecentSpans implements RecentSpans {
     private final PeerLifecycle peer;
@@ -33,9 +34,9 @@ public final class PeerRecentSpans implements RecentSpans {
     private RecentSpans own;
 
     /**
-     * The recent spans of an instance.
+     * Creates the recent spans of this replica.
      *
-     * @param spansOf gives those in the live store of one incarnation
+     * @param spansOf returns the recent spans in one incarnation's live store
      */
     public PeerRecentSpans(
             PeerLifecycle peer, PeerLiveStore store, Function<LiveStore, RecentSpans> spansOf) {
@@ -68,7 +69,7 @@ public final class PeerRecentSpans implements RecentSpans {
     public Requests requests(TenantId tenant) throws IOException {
         Requests here = own().requests(tenant);
         return () -> {
-            // In this order, so that nothing is restored from the bucket afterwards.
+            // Forget the requests in the bucket first, so that they cannot be restored afterwards.
             store.forgetStoredRequests(tenant);
             here.forget();
         };

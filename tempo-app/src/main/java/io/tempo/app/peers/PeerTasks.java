@@ -11,10 +11,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Runs the periodic work of a {@link PeerLifecycle}; a long takeover or poll delays no heartbeat.
+ * Runs the periodic tasks of a {@link PeerLifecycle} separately, so that a long takeover or poll
+ * does not delay heartbeats.
  */
 public final class PeerTasks implements AutoCloseable {
-    /** A takeover can begin as soon as a call has failed, so it is considered more often. */
+    /**
+     * How often takeovers are considered. It is short, since one can begin as soon as a call has
+     * failed.
+     */
     private static final Duration TAKEOVER_INTERVAL = Duration.ofSeconds(1);
 
     private final Duration tick;
@@ -23,7 +27,7 @@ public final class PeerTasks implements AutoCloseable {
     private final PeriodicTask takeovers;
     private volatile long heartbeatNanos;
 
-    /** Tasks that are idle until they are started. */
+    /** Creates the tasks, which are idle until {@link #start} is called. */
     public PeerTasks(PeerLifecycle peer, PeerClient client, Duration tick, MeterRegistry metrics) {
         this.tick = tick;
         this.heartbeats =
@@ -49,7 +53,7 @@ public final class PeerTasks implements AutoCloseable {
     /** Announces the instance, which is normally ready when this returns, and starts the timers. */
     public void start() {
         heartbeats.runOnce();
-        // Before the first listing of the blocks, which may take longer than the heartbeat timeout.
+        // Start heartbeats before the first block listing, which may exceed the heartbeat timeout.
         heartbeats.start(this::untilNextHeartbeat);
         takeovers.start(Collections.min(List.of(tick, TAKEOVER_INTERVAL)));
         takeovers.wake();
@@ -57,7 +61,10 @@ public final class PeerTasks implements AutoCloseable {
         maintenance.start(tick);
     }
 
-    /** From start to start: with a slow bucket, a full pause would let the member list expire. */
+    /**
+     * Returns the delay until the next heartbeat, measured from the start of the last. With a slow
+     * bucket, a full interval after its end would let the member list expire.
+     */
     private Duration untilNextHeartbeat() {
         Duration left = tick.minusNanos(System.nanoTime() - heartbeatNanos);
         return Collections.max(List.of(left, tick.dividedBy(10)));

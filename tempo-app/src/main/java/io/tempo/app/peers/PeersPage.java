@@ -13,7 +13,7 @@ import io.tempo.core.server.StatusPage;
 
 import java.util.Locale;
 
-/** {@code /status/peers}: the instances that this one knows. */
+/** The page {@code /status/peers}, which lists the replicas that this one knows. */
 public final class PeersPage {
 
     private PeersPage() {}

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Warns if a process without {@code peers.enabled} shares its store with another one. The sign is
- * that the other holds the scheduler's lease, so nothing is written for this purpose.
+ * Warns if a process without {@code peers.enabled} shares its store with another one. It detects
+ * the other process by the scheduler's lease, so the check writes nothing.
  */
 public final class SecondWriterCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SecondWriterCheck.class);
@@ -28,13 +28,13 @@ public final class SecondWriterCheck implements AutoCloseable {
 
     private final PeriodicTask task;
 
-    // For the thread of the task.
+    // Used only by the task's thread.
     private boolean checked;
     private boolean warned;
     private Optional<SharedState.Holder> lastSeen = Optional.empty();
 
     /**
-     * Starts to watch.
+     * Starts the periodic check.
      *
      * @param self the name under which this process holds the lease
      */
@@ -65,7 +65,10 @@ public final class SecondWriterCheck implements AutoCloseable {
                 .lastRenewal();
     }
 
-    /** In a bucket, a holder counts only if it has renewed its lease since it was seen before. */
+    /**
+     * Returns a warning if another process holds the lease. In a bucket, a holder counts only if it
+     * has renewed the lease since the last check.
+     */
     static Optional<String> warning(
             ObjectStore store, String self, Optional<SharedState.Holder> before)
             throws IOException {
@@ -88,7 +91,10 @@ public final class SecondWriterCheck implements AutoCloseable {
                         .formatted(other.get()));
     }
 
-    /** A folder names a killed holder until this process has replayed its log and takes over. */
+    /**
+     * Returns whether no process holds the lease's file lock. A killed holder stays recorded until
+     * this process has replayed its log and takes over.
+     */
     private static boolean isLockFree(ObjectStore store) throws IOException {
         if (store.locks().isEmpty()) {
             return false;

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
-/** Sends the incidents that a query-frontend finds to the configured Alertmanager. */
+/**
+ * Sets up the alerting of a query-frontend, which sends the incidents that it finds to the
+ * configured Alertmanager.
+ */
 final class AlertingModule {
 
     /** Tests set this system property, since they cannot wait for minutes. */
@@ -24,14 +27,16 @@ final class AlertingModule {
 
     private AlertingModule() {}
 
-    /** Fails as {@link #add} would, with the key that cannot be used. */
+    /**
+     * Validates the configuration without starting anything. The exception names the invalid key.
+     */
     static void check(Config config) throws IOException {
         if (config.alertmanager().isPresent()) {
             IncidentAlerts.check(config.alertmanager().get());
         }
     }
 
-    /** Adds nothing if no Alertmanager is configured. */
+    /** Adds alerting to a process, if an Alertmanager is configured. */
     static void add(Shell shell, QueryFrontend frontend, BlockList blocks) throws IOException {
         Config config = shell.config();
         if (config.alertmanager().isEmpty()) {
@@ -53,7 +58,8 @@ final class AlertingModule {
 
     private static Set<TenantId> tenants(Shell shell, BlockList blocks) {
         if (!shell.isRunning()) {
-            // Spans that are still being recovered would look like a silence.
+            // Search no tenant yet: spans that are still being recovered would look like missing
+            // traffic.
             return Set.of();
         }
         return shell.config().multitenancyEnabled()

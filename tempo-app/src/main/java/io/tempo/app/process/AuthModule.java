@@ -19,7 +19,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
-/** The gate of a process, as block {@code auth} describes it. */
+/** Sets up the authentication of a process from the configuration block {@code auth}. */
 final class AuthModule implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(AuthModule.class);

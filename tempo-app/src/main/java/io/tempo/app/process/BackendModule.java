@@ -28,7 +28,7 @@ final class BackendModule {
 
     private BackendModule() {}
 
-    /** A name that is unique to this process. */
+    /** Returns a name that is unique to this process. */
     static String name() {
         return HostName.get() + "-" + ProcessHandle.current().pid();
     }
@@ -90,7 +90,8 @@ final class BackendModule {
     static BackendWorker worker(
             Shell shell, BlockStore store, JobSource jobs, Duration timeToFinish) {
         MemoryAccount memory = shell.memory().account(MemoryShare.BACKEND);
-        // Beside ingest and queries, the second half is used only while they leave it free.
+        // In monolithic mode, the second half of the memory is used only while ingest and queries
+        // leave it free.
         long maxJobBytes = memory.limit() / (shell.config().target() == Target.ALL ? 2 : 1);
         return new BackendWorker(
                 jobs,

@@ -59,8 +59,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A process's share in {@code /status/cluster}: all report, and those with the query API serve the
- * page. It is set up before {@link Shell#listen}, and has no effect on readiness.
+ * Connects a process to {@code /status/cluster}. Every process sends reports, and those with the
+ * query API also serve the page. It is set up before {@link Shell#listen}, and has no effect on
+ * readiness.
  */
 final class ClusterStatusModule {
 
@@ -125,19 +126,25 @@ final class ClusterStatusModule {
         name = id.isEmpty() ? HostName.get() : id;
     }
 
-    /** Adds a distributor's counts to the reports; at any time. */
+    /** Adds a distributor's span counts to the reports. May be called at any time. */
     void countServices(Supplier<ReceivedSpanTotals> totals) {
         services = totals;
     }
 
-    /** Takes the lag from the store itself, since its gauge is updated late while Kafka hangs. */
+    /**
+     * Reads the consumer lag from the live-store itself, since its gauge is updated late while
+     * Kafka hangs.
+     */
     void measureLag(KafkaLiveStore store) {
         liveStore = Optional.of(store);
         topicId = store::topicId;
         readiness.startsWhile(store::isCatchingUp);
     }
 
-    /** Reports the ID of a distributor's topic, and a setting that loses spans as failing work. */
+    /**
+     * Reports the ID of a distributor's topic. A topic setting that can lose spans is reported as a
+     * failing task.
+     */
     void checkTopic(KafkaSpanSink sink) {
         topicId = sink::topicId;
         OutcomeCounter outcomes = OutcomeCounter.addTask("span-log", shell.metrics());
@@ -189,7 +196,10 @@ final class ClusterStatusModule {
                                         .mapHeaders(headers -> withRefusal(ctx, headers)));
     }
 
-    /** Tells the web UI when to ask for refusals, so that pages need no request otherwise. */
+    /**
+     * Adds a header that tells the web UI when to ask for refused spans, which saves pages a
+     * request otherwise.
+     */
     private ResponseHeaders withRefusal(ServiceRequestContext ctx, ResponseHeaders headers) {
         return refusals.last(Requester.admittedTenants(ctx))
                 .map(last ->
@@ -215,7 +225,7 @@ final class ClusterStatusModule {
                 "mode", shell.config().target() == Target.ALL ? monolithic : "microservices");
     }
 
-    /** Begins to report, once the HTTP port is known. */
+    /** Starts reporting. Call it once the HTTP port is known. */
     void start() {
         QuerierConfig.FrontendWorker worker = shell.config().querier().frontendWorker();
         if (shell.config().target() != Target.ALL && !worker.frontendAddress().isBlank()) {
@@ -229,8 +239,8 @@ final class ClusterStatusModule {
                                         task::wake));
                 sender = frontends.map(FrontendAddresses::sender);
             } catch (IOException | IllegalArgumentException e) {
-                // A shared file may name certificates that only queriers have. A querier itself
-                // fails to start with this error.
+                // A shared configuration file may name certificates that only queriers have. A
+                // querier itself fails to start with this error.
                 if (shell.config().target() != Target.QUERIER) {
                     LOG.warn("/status/cluster will lack this instance: {}", e.getMessage());
                 }
@@ -262,7 +272,7 @@ final class ClusterStatusModule {
         liveStore.stream()
                 .flatMap(store -> store.status().partitions().stream())
                 .map(LiveStoreStatus.Partition::lag)
-                // A greater lag stands for a partition of which nothing has been read yet.
+                // A larger lag means that nothing of the partition has been read yet.
                 .filter(lag -> lag.compareTo(RecentPartitions.KEPT_AT_MOST) < 0)
                 .max(Duration::compareTo)
                 .ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
@@ -273,7 +283,7 @@ final class ClusterStatusModule {
                 .setVersion(BuildInfo.current().version());
     }
 
-    /** A live-store's name has its zone, as in {@code live-store-zone-a-0}. */
+    /** Returns a live-store's zone from its name, such as {@code live-store-zone-a-0}. */
     private String zone(Config config) {
         String rack = config.ingest().kafka().clientRack();
         if (config.target() != Target.LIVE_STORE) {
@@ -291,7 +301,9 @@ final class ClusterStatusModule {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos);
     }
 
-    /** Ends the reports. Without an orderly end, the others will list this instance as lost. */
+    /**
+     * Stops reporting. Unless the stop is graceful, the other instances will list this one as lost.
+     */
     void stop(boolean inOrder) {
         task.close();
         if (isStarted) {

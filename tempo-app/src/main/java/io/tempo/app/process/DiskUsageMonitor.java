@@ -13,11 +13,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Reports a disk that fills up, and blocks that a change of backend has left on it. */
+/**
+ * Warns when the disk fills up, or still has blocks from before a change of the storage backend.
+ */
 final class DiskUsageMonitor {
     private static final double NEARLY_FULL = 0.85;
 
-    /** A large disk that other programs have filled is no cause for a warning. */
+    /**
+     * No warning is given while this much space is free, even if other programs have filled most of
+     * a large disk.
+     */
     private static final long AMPLE_BYTES = 10L << 30;
 
     private DiskUsageMonitor() {}

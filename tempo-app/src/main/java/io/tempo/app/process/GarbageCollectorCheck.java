@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 import java.lang.management.ManagementFactory;
 
-/** Warns of JVM options with which the heap breaker cannot protect the process. */
+/** Warns of JVM options with which the heap circuit breaker cannot protect the process. */
 final class GarbageCollectorCheck {
     private static final Logger LOG = LoggerFactory.getLogger(GarbageCollectorCheck.class);
 

@@ -19,12 +19,12 @@ import java.util.OptionalLong;
 import java.util.StringJoiner;
 
 /**
- * Recent spans in the span log, not yet written to blocks. A mark lists the end of each partition,
- * with its leader's epoch if there is one: {@code 0:1234:7,1:987}. Kafka may lose records, so
- * marks, commits and checkpoints count only as far as {@link SpanLogSurvey#intactUpTo} finds them
- * intact.
+ * Tells a redaction which spans are in Kafka but not yet in blocks. A mark lists the end offset of
+ * each partition, with its leader epoch if there is one: {@code 0:1234:7,1:987}. Kafka may lose
+ * records, so marks, commits and checkpoints count only as far as {@link SpanLogSurvey#intactUpTo}
+ * finds them intact.
  *
- * @param objects has the block-builders' {@linkplain PartitionCheckpoint checkpoints}
+ * @param objects the store with the block-builders' {@linkplain PartitionCheckpoint checkpoints}
  */
 record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectStore objects)
         implements RecentSpans {
@@ -103,13 +103,19 @@ record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectSt
         };
     }
 
-    /** Kafka does not list the groups that this process may not describe. */
+    /**
+     * Returns whether the live-stores' groups seem to be missing. Kafka does not list groups that
+     * this process may not describe.
+     */
     @Override
     public boolean lacksLiveStores() throws IOException {
         return status().liveStores().isEmpty();
     }
 
-    /** Up to where the block-builders' commit shows a partition to be in blocks; 0 without one. */
+    /**
+     * Returns the offset up to which block-builders have committed a partition to blocks; 0 without
+     * a commit.
+     */
     private long committed(SpanLogStatus.Partition partition) throws IOException {
         for (SpanLogStatus.Progress group : partition.groups()) {
             if (group.group().equals(ConsumerGroups.blockBuilders(kafka))
@@ -121,8 +127,8 @@ record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectSt
     }
 
     /**
-     * How much of the present log lies before a position. If the log is shorter and no epoch tells,
-     * any of its records may be new.
+     * Returns the offset of the current log up to which a position is valid. If the log has shrunk
+     * and no leader epoch shows where, any of its records may be new.
      */
     private long provenBy(SpanLogStatus.Partition partition, OffsetAndMetadata position)
             throws IOException {

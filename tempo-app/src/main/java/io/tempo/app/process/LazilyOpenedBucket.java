@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A bucket that could not be opened at the start, although it has worked before. All calls fail
- * until it is open, and the live-store keeps spans on its disk meanwhile. Thread-safe.
+ * A bucket that has worked before, but could not be opened at startup. All calls fail until it can
+ * be opened, and the live-store keeps spans on its disk meanwhile. Thread-safe.
  */
 final class LazilyOpenedBucket implements ObjectStore {
     private static final Logger LOG = LoggerFactory.getLogger(LazilyOpenedBucket.class);
@@ -52,7 +52,7 @@ final class LazilyOpenedBucket implements ObjectStore {
     }
 
     /**
-     * Opens a bucket, now or later.
+     * Opens a bucket, or returns a store that opens it later.
      *
      * @param note a local file that names the bucket that was last opened
      * @throws IOException if it fails and has never worked, which suggests a wrong configuration

@@ -49,7 +49,7 @@ record ListenAddresses(
                                         + address(host(grpc.endpoint()), process.otlpGrpcPort())));
     }
 
-    /** For people. */
+    /** Formats the addresses for people to read. */
     List<String> lines(Target target) {
         List<String> lines = new ArrayList<>();
         if (target == Target.ALL || target == Target.QUERY_FRONTEND) {
@@ -69,7 +69,7 @@ record ListenAddresses(
         return lines;
     }
 
-    /** For programs, such as {@code tempo-junit}. The file appears whole. */
+    /** Writes the addresses to a file atomically, for programs such as {@code tempo-junit}. */
     void write(Path file) throws IOException {
         String text =
                 "api="
@@ -93,7 +93,10 @@ record ListenAddresses(
         return endpoint.substring(0, endpoint.lastIndexOf(':'));
     }
 
-    /** A listener on all interfaces is shown as localhost, which a browser can open. */
+    /**
+     * Formats an address. A listener on all interfaces is shown as localhost, which a browser can
+     * open.
+     */
     private static String address(String host, int port) {
         if (host.matches("|0\\.0\\.0\\.0|\\[?::]?")) {
             return "localhost:" + port;

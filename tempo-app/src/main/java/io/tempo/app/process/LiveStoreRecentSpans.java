@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Recent spans in this process' live-store. A mark lists the ids of the blocks that will contain
- * them, separated by commas.
+ * Tells a redaction which spans of this process's live-store are not in stored blocks yet. A mark
+ * lists the IDs of the blocks that will contain them, separated by commas.
  */
 final class LiveStoreRecentSpans implements RecentSpans {
 

@@ -14,9 +14,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Reads from the live-stores' commits which of them still have the spans of a redaction. It
- * remembers them, because the next owner of a partition overwrites the report of one that is
- * paused. For one thread.
+ * Finds out from the live-stores' Kafka commits which of them still hold the spans of a redaction.
+ * It remembers these live-stores, because a partition's next owner overwrites the report of a
+ * paused one. Not thread-safe.
  */
 final class LiveStoreRedactionProgress {
 
@@ -26,7 +26,7 @@ final class LiveStoreRedactionProgress {
     private final Map<String, String> awaited = new TreeMap<>();
 
     /**
-     * Knows no live-store yet.
+     * Creates a tracker that knows no live-store yet.
      *
      * @param groupOf gives the consumer group of a live-store's id
      */
@@ -37,7 +37,7 @@ final class LiveStoreRedactionProgress {
     /**
      * The live-stores that may still have spans.
      *
-     * @param ends for each partition, the offset before which the spans have to go
+     * @param ends for each partition, the offset before which spans must be deleted
      */
     List<Holder> holders(SpanLogStatus status, Map<Integer, Long> ends) {
         Map<String, String> holding = new HashMap<>();
@@ -48,7 +48,8 @@ final class LiveStoreRedactionProgress {
                 answered.add(group.group());
                 group.held()
                         .filter(held -> held.offset() < end)
-                        // Nobody updates the reports in a group that has been renamed.
+                        // Ignore the reports in a renamed consumer group, since they are no longer
+                        // updated.
                         .filter(held -> groupOf.apply(held.instance()).equals(group.group()))
                         .ifPresent(held -> holding.put(held.instance(), group.group()));
             }

@@ -2,17 +2,17 @@ package io.tempo.app.process;
 
 import io.tempo.core.config.Target;
 
-/** The uses of the heap, and the share that each may take in each target. */
+/** The consumers of heap memory, each with the share that it may take in each target. */
 enum MemoryShare {
     /** Bodies of requests that are being read or stored. */
     REQUEST_BODIES,
-    /** Spans that are in no block yet. */
+    /** Spans in the live-store that are not in a block yet. */
     LIVE_COLUMNS,
-    /** Answers to queries, until they are sent. */
+    /** Query results, until they are sent. */
     ANSWERS,
     /** Series of the metrics-generator. */
     SERIES,
-    /** Stored spans that the metrics-generator has yet to see. */
+    /** Spans that are queued for the metrics-generator. */
     GENERATOR_INPUT,
     /** The jobs of a backend-worker: merges, indexes, and the searches of redactions. */
     BACKEND,
@@ -22,7 +22,7 @@ enum MemoryShare {
     BLOOM_CACHE,
     /** Decoded parts of blocks: page indexes, dictionaries, which spans belong to which trace. */
     COLUMN_CACHE,
-    /** Heads and pages of index files. */
+    /** Headers and pages of index files. */
     INDEX_CACHE,
     /** Results of scans. */
     RESULT_CACHE;

@@ -16,7 +16,10 @@ import io.tempo.querier.job.Task;
 
 import java.util.concurrent.CancellationException;
 
-/** Counts and times the jobs of a querier, as the requests that they are in Tempo. Thread-safe. */
+/**
+ * Counts and times a querier's jobs, under the request metrics that Tempo has for them.
+ * Thread-safe.
+ */
 final class MeteredJobRunner implements JobRunner {
 
     private final JobRunner runner;

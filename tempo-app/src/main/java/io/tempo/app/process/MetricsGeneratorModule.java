@@ -12,16 +12,17 @@ import io.tempo.metricsgen.remotewrite.RemoteWrite;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The metrics-generator of a process, with its pages. */
+/** Sets up the metrics-generator of a process, with its HTTP pages. */
 final class MetricsGeneratorModule {
 
     private MetricsGeneratorModule() {}
 
     /**
-     * Starts a generator that sees the spans stored in a sink; before {@link Shell#listen}.
+     * Starts a generator that receives a copy of the spans stored in a sink. Call it before {@link
+     * Shell#listen}.
      *
      * @param instanceSuffix see {@link MetricsGenerator#distinguishBy}
-     * @return the sink to store to
+     * @return the sink to use instead of {@code store}
      * @throws IOException naming the configuration key that cannot be used
      */
     static SpanSink tap(Shell shell, SpanSink store, String instanceSuffix) throws IOException {

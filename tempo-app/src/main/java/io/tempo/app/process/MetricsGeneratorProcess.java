@@ -6,7 +6,8 @@ import io.tempo.metricsgen.kafka.GeneratorKafkaConsumer;
 import java.io.IOException;
 
 /**
- * {@code -target=metrics-generator}: from the span log to metrics. Ready while it can read the log.
+ * The process of {@code -target=metrics-generator}, which generates metrics from the spans in
+ * Kafka. It is ready while it can read them.
  */
 final class MetricsGeneratorProcess implements Composition {
 

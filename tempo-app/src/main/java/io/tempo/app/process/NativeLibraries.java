@@ -27,7 +27,7 @@ final class NativeLibraries {
     private NativeLibraries() {}
 
     /**
-     * Loads it from the temporary folder, or else from a copy in another one.
+     * Loads zstd from the temporary folder, or else from a copy in the {@code fallback} folder.
      *
      * @throws IOException with the remedy, if neither works
      */
@@ -39,7 +39,10 @@ final class NativeLibraries {
         }
     }
 
-    /** Prepares that copy, since a later start may find the disk full, and is needed to free it. */
+    /**
+     * Copies the library to the fallback folder in advance. A later start may find the disk full,
+     * and must succeed to free it.
+     */
     static void keepCopy(Path fallback) {
         try {
             copyIn(fallback);
@@ -75,7 +78,7 @@ final class NativeLibraries {
         byte[] library = library();
         Path copy = Files.createDirectories(folder).resolve(System.mapLibraryName("zstd-jni"));
         if (!Files.exists(copy) || !Arrays.equals(Files.readAllBytes(copy), library)) {
-            // Not in place: another process may have loaded the old one.
+            // Do not overwrite the file in place: another process may have loaded it.
             Path partial = folder.resolve(copy.getFileName() + "." + ProcessHandle.current().pid());
             try {
                 Files.move(Files.write(partial, library), copy, StandardCopyOption.ATOMIC_MOVE);
@@ -86,7 +89,7 @@ final class NativeLibraries {
         return copy;
     }
 
-    /** The file for this machine, by the layout of zstd-jni's jar. */
+    /** Reads this platform's library from zstd-jni's jar. */
     private static byte[] library() throws IOException {
         String os = System.getProperty("os.name").toLowerCase(Locale.ROOT);
         String name =

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** Tells MCP clients which issuer gives them a token (RFC 9728). */
+/**
+ * Serves OAuth protected resource metadata (RFC 9728), which tells MCP clients where to get a
+ * token.
+ */
 final class OAuthResourceMetadata {
     private static final String WELL_KNOWN = "/.well-known/oauth-protected-resource";
     private static final Pattern AUTHORITY = Pattern.compile("[\\w.:\\[\\]-]+");
@@ -59,7 +62,7 @@ final class OAuthResourceMetadata {
                         .build();
     }
 
-    /** The address that the client has used, also through a proxy that ends TLS. */
+    /** Returns the origin that the client has used, also behind a proxy that terminates TLS. */
     private static String origin(ServiceRequestContext ctx) {
         RequestHeaders headers = ctx.request().headers();
         boolean tls =

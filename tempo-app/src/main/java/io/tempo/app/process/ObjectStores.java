@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 public final class ObjectStores {
 
     /**
-     * Loggers of the clients, turned off: Azure's log each exception that they also throw, and the
-     * others log tokens at debug level. Kept here, since unreferenced loggers lose their level.
+     * The loggers of cloud clients, which are turned off. Azure's log each exception that they also
+     * throw, and the others log tokens at debug level. The references are kept because unreferenced
+     * loggers lose their level.
      */
     private static final List<Logger> SILENCED =
             Stream.of(
@@ -48,7 +49,7 @@ public final class ObjectStores {
         return open(config, LocalObjectStore.Guard.NONE, metrics);
     }
 
-    /** Likewise, with a guard for a folder. */
+    /** Opens the store, with a guard that applies if it is a local folder. */
     static ObjectStore open(StoreConfig config, LocalObjectStore.Guard guard, MeterRegistry metrics)
             throws IOException {
         return switch (config.kind()) {

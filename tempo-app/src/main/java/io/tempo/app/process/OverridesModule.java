@@ -44,12 +44,17 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The stored overrides of a process, their API, and the pages about the limits of tenants. */
+/**
+ * Sets up the stored overrides of a process, their API, and the pages that show tenants' limits.
+ */
 final class OverridesModule {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverridesModule.class);
 
-    /** The other targets use none of the stored keys, and need no access to the store. */
+    /**
+     * The targets that read stored overrides. The others use none of these keys, and need no access
+     * to the store.
+     */
     private static final Set<Target> READERS =
             Set.of(Target.ALL, Target.DISTRIBUTOR, Target.METRICS_GENERATOR, Target.QUERY_FRONTEND);
 

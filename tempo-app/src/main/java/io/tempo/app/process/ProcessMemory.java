@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
  */
 final class ProcessMemory implements AutoCloseable {
 
-    /** Of the old generation. A fuller one would be collected too often. */
+    /** The usable share of the old generation. A fuller one would be collected too often. */
     private static final double USABLE = 0.85;
 
     /** The heap for libraries, configuration, metrics and connections. */
@@ -31,8 +31,8 @@ final class ProcessMemory implements AutoCloseable {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * While most of the heap is not even committed. The checks are a third of an idle server's
-     * work.
+     * The interval of heap checks while most of the heap is not committed. The checks are a third
+     * of an idle server's work.
      */
     private static final Duration RELAXED_INTERVAL = Duration.ofMillis(500);
 
@@ -71,12 +71,12 @@ final class ProcessMemory implements AutoCloseable {
         return pool;
     }
 
-    /** The limit of a use. */
+    /** Returns the limit of a memory share, in bytes. */
     long bytes(MemoryShare share) {
         return (long) (heapBytes * share.of(target, multitenant));
     }
 
-    /** The account of a use, which all of its users share. */
+    /** Returns the account of a memory share, which all its consumers use together. */
     MemoryAccount account(MemoryShare share) {
         return accounts.computeIfAbsent(
                 share, _ -> pool.account(share.name().toLowerCase(Locale.ROOT), bytes(share)));
@@ -87,7 +87,7 @@ final class ProcessMemory implements AutoCloseable {
         pool.count("live_columns", bytes);
     }
 
-    /** As {@link MemoryPool#addCache}. */
+    /** Registers a resizable cache; see {@link MemoryPool#addCache}. */
     void addCache(MemoryShare share, LongConsumer resize) {
         // Every job needs a footer, and that of a large block takes longer to read than the job.
         // Without the cache each job would hold a copy, so it stays even when the heap is full.

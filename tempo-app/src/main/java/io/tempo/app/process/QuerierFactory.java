@@ -8,16 +8,19 @@ import io.tempo.querier.frontend.queue.LocalWorkers;
 import io.tempo.querier.job.JobRunner;
 
 /**
- * The querier of a process, and how many scans it takes. On a local disk that is one for each
- * processor: more would all be slower, and wait better at the query-frontend. With a bucket, many
- * more wait for their reads meanwhile.
+ * Creates the querier of a process, and decides how many scans it accepts. On a local disk that is
+ * one per processor: more would slow all of them, and are better queued at the query-frontend. With
+ * a bucket, many more can wait for their reads meanwhile.
  *
- * @param scans that compute at a time
- * @param waitingScans beyond these
+ * @param scans the scans that may compute at the same time
+ * @param waitingScans the further scans that may wait for reads
  */
 record QuerierFactory(JobRunner runner, int scans, int waitingScans) {
 
-    /** More jobs than processors are taken, so that lookups of traces do not wait for scans. */
+    /**
+     * A querier accepts more jobs than it has processors, so that trace lookups do not wait for
+     * scans.
+     */
     private static final int JOBS_PER_PROCESSOR = 4;
 
     static QuerierFactory of(Shell shell, BlockStore store, JobRunner partitions, int processors) {

@@ -6,8 +6,8 @@ import io.tempo.core.ingest.SpanSink;
 import java.io.IOException;
 
 /**
- * The parts of {@code -target=all} that differ between a single process and an instance among
- * peers: the live store, the querier with the API, and the metrics-generator.
+ * The components of {@code -target=all} that differ between a single process and a replica: the
+ * live store, the querier with the API, and the metrics-generator.
  */
 interface RecentDataModule {
 
@@ -15,7 +15,7 @@ interface RecentDataModule {
     RecentSpans recentSpans();
 
     /**
-     * Called once the process listens.
+     * Starts ingest. It is called once the process listens.
      *
      * @return the sink for received spans
      */

@@ -43,20 +43,21 @@ import java.util.Locale;
 import java.util.UUID;
 
 /**
- * The recent data of an instance among peers ({@code peers.enabled}). At shutdown it refuses spans,
- * flushes its blocks and leaves, and answers other instances until they know these blocks.
+ * Sets up the live store, querier and metrics-generator of a replica ({@code peers.enabled}). At
+ * shutdown it refuses spans, flushes its blocks and leaves, and answers other replicas until they
+ * know these blocks.
  */
 final class ReplicaModule implements RecentDataModule {
 
     private static final int PROCESSORS = UsableProcessors.count();
 
-    /** Jobs that wait for other instances, beside those that keep the processors busy. */
+    /** The extra jobs that may wait for other replicas, besides those that use the processors. */
     private static final int WAITING_JOBS = 16;
 
     /** Jobs of other instances that may queue up here, for each processor. */
     private static final int QUEUED_JOBS = 200;
 
-    /** Members' objects that are read at the same time. */
+    /** How many members' objects are read concurrently. */
     private static final int PARALLEL_READS = 32;
 
     private final Shell shell;
@@ -134,7 +135,10 @@ final class ReplicaModule implements RecentDataModule {
         bindMetrics();
     }
 
-    /** A request waits for the log in the bucket anyway, so its spans can wait a little more. */
+    /**
+     * Returns how long spans for another replica are batched. With the log in the bucket a request
+     * waits anyway, so they can wait a little longer.
+     */
     private static Duration pushSpacing(PeersConfig peers) {
         return peers.log() == PeersConfig.Log.BUCKET
                 ? peers.logInterval().dividedBy(8)
@@ -148,7 +152,10 @@ final class ReplicaModule implements RecentDataModule {
                 BackendModule::seemsEnded);
     }
 
-    /** An instance whose block list is older than this reports its answers as partial. */
+    /**
+     * Returns how long uploaded blocks are kept locally. A replica whose block list is older than
+     * this reports its results as partial.
+     */
     private static Duration keptAfterCopy(Config config) {
         return BlockListPoller.reliableFor(config.storage().trace().blocklistPoll());
     }
@@ -188,7 +195,10 @@ final class ReplicaModule implements RecentDataModule {
                 metrics);
     }
 
-    /** Shares scans of a bucket with the other members. In a folder they would gain nothing. */
+    /**
+     * Distributes the scans of a bucket among the replicas. With a local folder that would gain
+     * nothing.
+     */
     private QuerierFactory spread(QuerierFactory own, LiveStoreServer server) {
         if (own.waitingScans() == 0) {
             return own;

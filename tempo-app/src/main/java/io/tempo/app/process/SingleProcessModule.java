@@ -14,7 +14,9 @@ import io.tempo.querier.sources.RecentSource;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The recent data of a process without peers: one live store, called directly. */
+/**
+ * Sets up the live store, querier and metrics-generator of a monolithic process without replicas.
+ */
 final class SingleProcessModule implements RecentDataModule {
     private final LiveStore liveStore;
     private final SpanSink sink;

@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The slow steps of a start, such as recovery. They run once the HTTP port is open, so that probes
- * get an answer. Until they have ended, other requests get 503, since data would be missing.
+ * Runs the slow steps of startup, such as recovery. They run once the HTTP port is open, so that
+ * probes get a response. Until they have finished, other requests get 503, since data would be
+ * missing.
  */
 final class StartupSteps implements DecoratingHttpServiceFunction {
 

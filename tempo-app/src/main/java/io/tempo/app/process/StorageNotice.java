@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.LongStream;
 
-/** Says where a monolithic server keeps its data, and when it deletes them. */
+/** The startup message that says where a monolithic server stores its data, and for how long. */
 final class StorageNotice {
 
     private StorageNotice() {}
@@ -18,7 +18,7 @@ final class StorageNotice {
     /**
      * The notice, in one line.
      *
-     * @param bucket its name for people; unused with a local folder
+     * @param bucket the bucket's display name; unused with a local folder
      */
     static String of(Config config, String bucket, RetentionPolicy policy) {
         long limit =

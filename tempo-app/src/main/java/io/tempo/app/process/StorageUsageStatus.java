@@ -15,13 +15,16 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.function.ToLongFunction;
 
-/** What the <i>Status</i> page says about the stored blocks. Thread-safe. */
+/** Computes the size of the stored blocks for the <i>Status</i> page. Thread-safe. */
 final class StorageUsageStatus {
 
     private final Shell shell;
     private final BlockList blocks;
 
-    /** A meta has only the size of the Parquet file. */
+    /**
+     * Measures a block. The default is the size in its metadata, which covers only the Parquet
+     * file.
+     */
     private volatile ToLongFunction<BlockMeta> bytes = BlockMeta::size;
 
     StorageUsageStatus(Shell shell, BlockList blocks) {
@@ -29,7 +32,7 @@ final class StorageUsageStatus {
         this.blocks = blocks;
     }
 
-    /** Uses the sizes that a scheduler in this process holds against the limits. */
+    /** Measures blocks as this process's scheduler does when it applies size limits. */
     void measureWith(ToLongFunction<BlockMeta> measured) {
         bytes = measured;
     }

@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Keeps a process unready while the folder of the blocks is not its store. */
+/**
+ * Keeps a process unready while the blocks' folder is not the expected store, as when a volume is
+ * not mounted.
+ */
 final class StoreFolderCheck {
 
     private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -26,7 +29,7 @@ final class StoreFolderCheck {
         if (config.storage().trace().kind() != StorageBackend.LOCAL) {
             return LocalObjectStore.Guard.NONE;
         }
-        // Other components have no folder of their own that outlives them.
+        // Other components have no persistent folder of their own.
         Optional<Path> note =
                 Optional.of(config.liveStore().wal().path().resolve("last-store"))
                         .filter(_ -> config.target() == Target.ALL);
@@ -50,7 +53,10 @@ final class StoreFolderCheck {
         return identity;
     }
 
-    /** Otherwise spans are accepted meanwhile, and stay in the live-store's folder. */
+    /**
+     * Returns whether the store must be present at startup. If not, spans are accepted meanwhile,
+     * and stay in the live-store's folder.
+     */
     private static boolean needsStoreToStart(Config config) {
         return config.overrides().userConfigurableOverrides().enabled()
                 || (config.peers().enabled() && config.peers().log() == PeersConfig.Log.BUCKET);

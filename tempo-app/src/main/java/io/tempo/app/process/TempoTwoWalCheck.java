@@ -12,16 +12,18 @@ import java.util.Optional;
 /** Finds spans that Tempo 2 has left in its write-ahead log, which this server does not read. */
 final class TempoTwoWalCheck {
 
-    /** Tempo 2 names a block of its log by its ID, its tenant and its format. */
+    /**
+     * Matches the name of a block in Tempo 2's write-ahead log: its ID, its tenant and its format.
+     */
     private static final String BLOCK =
             ObjectStore.UUID_REGEX + "[+:].+[+:](v2|vParquet\\d?)([+:].*)?";
 
-    /** The magic number of a Parquet file without rows. */
+    /** The size of a Parquet file without rows, which has only the magic number. */
     private static final int EMPTY_BYTES = 4;
 
     private TempoTwoWalCheck() {}
 
-    /** A warning, if there are such spans. */
+    /** Returns a warning if Tempo 2 has left spans in its write-ahead log. */
     static Optional<String> warning(LoadedConfig loaded) {
         Config config = loaded.config();
         Path folder = Path.of(loaded.effective().text("storage.trace.wal.path"));
@@ -33,7 +35,7 @@ final class TempoTwoWalCheck {
                                         || FileTrees.children(block)
                                                 .anyMatch(TempoTwoWalCheck::hasSpans))
                         .count();
-        // Our own complete blocks look the same.
+        // This server's own complete blocks look the same, so do not count them in its folder.
         long complete =
                 folder.equals(config.liveStore().wal().path())
                         ? 0

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** {@code tempo query changes}. */
+/** The command {@code tempo query changes}, which compares traces with a baseline. */
 @Command(
         name = "changes",
         mixinStandardHelpOptions = true,

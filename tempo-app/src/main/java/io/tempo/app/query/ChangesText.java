@@ -14,7 +14,9 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.Function;
 
-/** The answer of {@code /api/changes} as a list of findings, and its call tree as a table. */
+/**
+ * Prints the response of {@code /api/changes} as a list of findings, and its call tree as a table.
+ */
 final class ChangesText {
 
     private static final int MAX_INDENT = 20;
@@ -180,7 +182,7 @@ final class ChangesText {
         return Quantity.duration(Math.round(millis * 1e6));
     }
 
-    /** A share from 0 to 1; "-" for null. */
+    /** Formats a share from 0 to 1 as a percentage; "-" for null. */
     static String percent(Double share) {
         if (share == null) {
             return "-";

@@ -19,7 +19,8 @@ import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 
 /**
- * What the parts of {@code tempo query} share: the connection, and the output as text or as JSON.
+ * The base class of the {@code tempo query} subcommands: connects to the server, and prints text or
+ * JSON.
  */
 abstract class ClientCommand implements Callable<Integer> {
 
@@ -32,11 +33,11 @@ abstract class ClientCommand implements Callable<Integer> {
 
     private TempoApiClient api;
 
-    /** Set before {@link #run}. */
+    /** Prints the command's warnings; set before {@link #run} is called. */
     CommandWarnings notices;
 
     /**
-     * Asks and prints.
+     * Sends the command's requests and prints the result.
      *
      * @param json whether JSON is wanted
      */
@@ -66,14 +67,14 @@ abstract class ClientCommand implements Callable<Integer> {
         }
     }
 
-    /** The query that a text stands for, which standard error shows. */
+    /** Interprets the user's text as a query, and shows that query on standard error. */
     final CommandLineQuery.Meant meant(String text, TimeRange range) {
         CommandLineQuery.Meant meant = CommandLineQuery.interpreted(text, range, api);
         meant.notes().forEach(notices::note);
         return meant;
     }
 
-    /** The same JSON for an output that cannot show it: only texts hold other characters. */
+    /** Escapes the non-ASCII characters of JSON, which can occur only in strings. */
     private static String ascii(String json) {
         StringBuilder ascii = new StringBuilder(json.length());
         for (int i = 0; i < json.length(); i++) {
@@ -92,7 +93,7 @@ abstract class ClientCommand implements Callable<Integer> {
         return Confirmation.ask(spec.commandLine(), question, withoutTerminal);
     }
 
-    /** The command line is wrong. */
+    /** Creates the exception for an invalid command line. */
     final ParameterException wrong(String message) {
         return new ParameterException(spec.commandLine(), message);
     }

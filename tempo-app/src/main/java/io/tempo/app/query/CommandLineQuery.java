@@ -18,16 +18,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** TraceQL as it is typed on a command line. The server reports what is wrong with it. */
+/**
+ * Completes and interprets TraceQL that was typed on a command line. The server reports its errors.
+ */
 public final class CommandLineQuery {
 
     private CommandLineQuery() {}
 
     /**
-     * The query that the server takes a text for.
+     * The server's interpretation of a text as a query.
      *
-     * @param range in which it finds what the text names
-     * @param notes for the user; none if the text was TraceQL
+     * @param range the time range in which the query finds what the text names
+     * @param notes explanations for the user; none if the text was TraceQL
      * @param traceId in hex, if the text names a trace
      */
     public record Meant(
@@ -42,7 +44,10 @@ public final class CommandLineQuery {
         return parse(braced).isPresent() ? braced : text;
     }
 
-    /** As {@link #completed}; what is still no query is interpreted by the server. */
+    /**
+     * Applies {@link #completed}, and lets the server interpret the text if it is still not valid
+     * TraceQL.
+     */
     public static Meant interpreted(String text, TimeRange range, TempoApiClient api) {
         String completed = completed(text);
         if (text == null || text.isBlank() || TraceQl.isValid(completed)) {
@@ -74,7 +79,9 @@ public final class CommandLineQuery {
                 Optional.ofNullable(answer.path("traceID").textValue()));
     }
 
-    /** Why a query may have found nothing, and other queries, a line each. */
+    /**
+     * Returns possible reasons why a query found nothing, and alternative queries, one per line.
+     */
     public static List<String> suggestions(String query, TimeRange range, TempoApiClient api) {
         JsonNode answer = ask(api, "suggest", "q", query, range);
         List<String> lines = new ArrayList<>();
@@ -94,7 +101,7 @@ public final class CommandLineQuery {
         }
     }
 
-    /** Whether it is a valid query that computes series. */
+    /** Returns whether a text is a valid metrics query. */
     public static boolean isMetrics(String text) {
         return parse(text).filter(query -> !(query.body() instanceof Pipeline)).isPresent();
     }

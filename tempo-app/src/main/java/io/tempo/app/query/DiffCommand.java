@@ -24,7 +24,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** {@code tempo query diff}. */
+/** The command {@code tempo query diff}, which compares two traces. */
 @Command(
         name = "diff",
         mixinStandardHelpOptions = true,

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 import java.io.PrintWriter;
 import java.util.List;
 
-/** {@code tempo query errors}. */
+/** The command {@code tempo query errors}, which lists the error groups of a time range. */
 @Command(
         name = "errors",
         mixinStandardHelpOptions = true,
@@ -167,7 +167,10 @@ final class ErrorsCommand extends FilteredTracesCommand {
         return root.path("service").asText() + " " + root.path("operation").asText();
     }
 
-    /** Prints nothing for a single value, which the summary or the table has. */
+    /**
+     * Prints a list of values. A single value is skipped, since the summary or the table already
+     * shows it.
+     */
     private static void printAll(String name, List<String> values, int total, PrintWriter out) {
         if (total > 1) {
             String rest = total > values.size() ? " and " + (total - values.size()) + " more" : "";

@@ -10,7 +10,10 @@ import io.tempo.app.terminal.TimeRange;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** A command about the traces of a time range, or those of them that a query finds. */
+/**
+ * The base class of commands that report on the traces of a time range, optionally filtered by a
+ * query.
+ */
 abstract class FilteredTracesCommand extends ApiCommand {
 
     @Parameters(
@@ -23,12 +26,12 @@ abstract class FilteredTracesCommand extends ApiCommand {
 
     @Mixin TimeOptions times;
 
-    /** The request to a route, with the query and a time range. */
+    /** Builds the request to a route, with the query and a time range. */
     final ApiRequest selecting(TimeRange range, String... route) {
         return new ApiRequest(route).with("q", meant(query, range).query()).with(range);
     }
 
-    /** A count in a table, after a tilde if its row says that it is estimated. */
+    /** Formats a count for a table, with a leading tilde if it is an estimate. */
     static String figure(JsonNode row, String field) {
         long count = row.path(field).asLong();
         return (count > 0 && row.path("estimated").asBoolean() ? "~" : "") + count;

@@ -12,12 +12,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Picks each trace once from the responses of a search with a cursor, which return it again
- * whenever it gets more spans. A trace waits a few rounds for its root. Not thread-safe.
+ * Deduplicates the traces of a followed search, which returns a trace again whenever it gets more
+ * spans. A trace is held back for a few rounds until its root arrives. Not thread-safe.
  */
 final class FollowedTraceDeduplicator {
 
-    /** SDKs export every five seconds, and a round is a second. */
+    /**
+     * The polls for which a trace waits for its root. SDKs export every five seconds, and there is
+     * one poll per second.
+     */
     static final int ROUNDS_FOR_ROOT = 10;
 
     private static final int REMEMBERED = 100_000;

@@ -15,7 +15,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code tempo query incidents}. */
+/** The command {@code tempo query incidents}, which lists the detected incidents. */
 @Command(
         name = "incidents",
         mixinStandardHelpOptions = true,

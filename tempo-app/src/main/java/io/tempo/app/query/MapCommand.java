@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import java.io.PrintWriter;
 import java.util.List;
 
-/** {@code tempo query map}. */
+/** The command {@code tempo query map}, which prints the service map. */
 @Command(
         name = "map",
         mixinStandardHelpOptions = true,
@@ -62,7 +62,9 @@ final class MapCommand extends FilteredTracesCommand {
         table.print(terminal, out);
     }
 
-    /** A worker or a gateway can fail without any failed call. */
+    /**
+     * Prints the failing services, since a worker or a gateway can fail without any failed call.
+     */
     private static void showFailingNodes(JsonNode answer, Terminal terminal, PrintWriter out) {
         List<JsonNode> failing =
                 answer.path("nodes")

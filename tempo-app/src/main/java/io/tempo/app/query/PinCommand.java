@@ -23,7 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code tempo pin}. */
+/** The command {@code tempo pin}, which keeps traces beyond their retention. */
 @Command(
         name = "pin",
         mixinStandardHelpOptions = true,

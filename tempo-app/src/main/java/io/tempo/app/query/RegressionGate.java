@@ -18,18 +18,20 @@ import java.util.stream.Stream;
 /**
  * Decides whether a comparison of two versions passes, for {@code --fail-on}.
  *
- * @param kinds the regressions that fail it
- * @param thresholdPercent a figure must have grown by more than this
+ * @param kinds the kinds of regression that fail the gate
+ * @param thresholdPercent the increase above which a change counts as a regression
  */
 record RegressionGate(Set<Kind> kinds, double thresholdPercent) {
 
     /** With fewer requests on a side, even a large change may not be statistically significant. */
     static final int MIN_REQUESTS = 20;
 
-    /** Further calls make a request slower if they add more than this share of its time. */
+    /**
+     * Additional calls count as slowing a request if they add more than this share of its duration.
+     */
     private static final double MIN_ADDED_TIME = 0.2;
 
-    /** A regression, with its {@code kind} in a finding. */
+    /** The kinds of regression, each with its {@code kind} in a finding. */
     enum Kind {
         SLOWER("slower"),
         ERRORS("errors"),
@@ -43,9 +45,9 @@ record RegressionGate(Set<Kind> kinds, double thresholdPercent) {
     }
 
     /**
-     * Returns if the comparison passes.
+     * Throws an exception unless the comparison passes.
      *
-     * @param caveats what the server says that the report lacks
+     * @param caveats the server's warnings about the report
      * @throws CommandFailedException with the exit code for a regression, or for a report that
      *     cannot rule one out
      */
@@ -82,7 +84,7 @@ record RegressionGate(Set<Kind> kinds, double thresholdPercent) {
     }
 
     private boolean fails(Finding finding, ChangeReport report) {
-        // The calls of a root are the rate at which the tests have sent requests.
+        // A root's call count is just the rate at which the tests sent requests.
         boolean isRoot =
                 report.tree().stream()
                         .anyMatch(node ->

@@ -12,12 +12,15 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The line that names the cause of a failed trace, or the first error of another. */
+/**
+ * Formats the line that names the root cause of a failed trace, or the first error of any other
+ * trace.
+ */
 final class RootCauseText {
 
     private RootCauseText() {}
 
-    /** For a trace in the answer to a search; empty if it has no errors. */
+    /** Formats the line for a trace in a search response; empty if it has no errors. */
     static Optional<String> ofMatch(JsonNode trace) {
         return line(
                 trace.path("outcome").asText("handled"),
@@ -27,7 +30,10 @@ final class RootCauseText {
                 trace.path("otherErrorCount").asInt());
     }
 
-    /** For a whole trace, with the errors above the cause; empty if it has no errors. */
+    /**
+     * Formats the lines for a whole trace, including the errors above the root cause; empty if it
+     * has no errors.
+     */
     static List<String> of(TraceDetails details) {
         Optional<String> line =
                 line(
@@ -43,7 +49,7 @@ final class RootCauseText {
         return Stream.concat(line.stream(), above).toList();
     }
 
-    /** An error in words, with the type without its package; any part may be "". */
+    /** Describes an error, with its type's package removed; any part may be "". */
     static String error(
             String service,
             String name,

@@ -16,8 +16,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Repeats a search with a cursor. A server remembers arrivals only for seconds, so after an outage
- * the missed time is searched by the times of the spans instead. Not thread-safe.
+ * Follows new traces by repeating a search with a cursor. A server remembers arrivals only for
+ * seconds, so after an outage the gap is searched by span time instead. Not thread-safe.
  */
 final class SearchFollower {
 

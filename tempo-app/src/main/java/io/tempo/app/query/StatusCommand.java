@@ -19,7 +19,7 @@ import java.io.PrintWriter;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** {@code tempo status}. */
+/** The command {@code tempo status}, which prints the status of the cluster. */
 @Command(
         name = "status",
         mixinStandardHelpOptions = true,

@@ -60,7 +60,7 @@ record StatusText(Terminal terminal, PrintWriter out) {
                         : time(storage, "retentionSeconds"));
     }
 
-    /** The headline without a verdict. */
+    /** Returns the headline for a status that is not known yet. */
     private static String awaited(JsonNode status) {
         return status.path("components")
                 .valueStream()

@@ -23,10 +23,10 @@ import java.util.function.Predicate;
 /** Finds the traces that a command line names, and reads their spans. */
 public final class TraceArgumentResolver {
 
-    /** In place of an id: the newest request. */
+    /** The argument that stands for the newest request instead of a trace ID. */
     static final String LAST = LastTraceSelector.NAME;
 
-    /** Leaves room for the second trace of a comparison. */
+    /** The heap to reserve per span, which leaves room for the second trace of a comparison. */
     private static final int HEAP_BYTES_PER_SPAN = 2400;
 
     private TraceArgumentResolver() {}
@@ -42,7 +42,7 @@ public final class TraceArgumentResolver {
         }
     }
 
-    /** The failure of a lookup whose response has no span. */
+    /** Creates the exception for a lookup whose response has no span. */
     static CommandFailedException notFound(String id, CommandWarnings notices) {
         return notices.notFound("trace " + id + " was not found");
     }

@@ -34,7 +34,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/** {@code tempo redact}. */
+/** The command {@code tempo redact}, which permanently deletes traces. */
 @Command(
         name = "redact",
         mixinStandardHelpOptions = true,
@@ -86,7 +86,7 @@ public final class RedactCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         boolean redacts = dryRun || yes || wait || start != null || end != null;
         if (traces.isEmpty() ? redacts : traces.stream().anyMatch(String::isBlank)) {
-            // As from an empty variable in a script.
+            // This happens if a script passes an empty variable.
             throw new ParameterException(spec.commandLine(), "expected trace ids or a query");
         }
         try (TempoApiClient api = connection.open()) {
@@ -217,7 +217,8 @@ public final class RedactCommand implements Callable<Integer> {
     /**
      * Waits for the end of rewriting or counting, and returns the redaction.
      *
-     * @throws CommandFailedException if it waits for a block, whose repair may take any time
+     * @throws CommandFailedException if the redaction is waiting for a damaged block, whose repair
+     *     may take arbitrarily long
      */
     private static JsonNode await(TempoApiClient api, String id, CommandWarnings notices)
             throws CommandFailedException {

@@ -122,7 +122,10 @@ public final class DownscaleHooks implements AutoCloseable {
         return Files.exists(prepared);
     }
 
-    /** After a downscale, an instance that gets the same disk starts as an active one. */
+    /**
+     * Resets the state after a downscale, so that an instance that gets the same disk starts as
+     * active.
+     */
     @Override
     public synchronized void close() throws IOException {
         if (Files.deleteIfExists(prepared)) {

@@ -9,7 +9,7 @@ import io.tempo.core.overrides.Overrides;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** The limits of the configuration and of the runtime file as gauges, with Tempo's names. */
+/** Exports the default and per-tenant limits as gauges, with Tempo's names. */
 public final class LimitMetrics {
 
     private static final Map<String, ToDoubleFunction<OverrideLimits>> LIMITS =
@@ -30,7 +30,7 @@ public final class LimitMetrics {
     /**
      * Registers the gauges.
      *
-     * @param maxTenants entries of the runtime file that are shown
+     * @param maxTenants the most tenants of the runtime file that are exported
      */
     public static void bind(Overrides overrides, PrometheusMeterRegistry metrics, int maxTenants) {
         LIMITS.forEach((name, limit) ->

@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** Gives meters their line of {@code metric-help.properties}. Thread-safe. */
+/** Adds the help text from {@code metric-help.properties} to each meter. Thread-safe. */
 public final class MetricHelp implements MeterFilter {
 
     private final Properties texts = new Properties();

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The live-stores and partitions that a process knows, named as the metrics of Tempo's rings. */
+/**
+ * Exports the live-stores and partitions that a process knows, under the names of Tempo's ring
+ * metrics.
+ */
 public final class RingMetrics {
 
     private RingMetrics() {}

@@ -17,7 +17,7 @@ import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.scrape.ScrapeResponse;
 
 /**
- * {@code /generator/metrics}: the series of a tenant for a Prometheus server, and for people. With
+ * Serves {@code /generator/metrics}, a tenant's generated series, to Prometheus and to people. With
  * several tenants, {@code X-Scope-OrgID} or the parameter {@code tenant} selects one.
  */
 public record SeriesPage(Overrides overrides, MetricsGenerator generator) implements HttpService {

@@ -21,10 +21,10 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * Bounds the meters of all components by the number of tenants that get a label of their own.
- * Counters and histograms of later tenants are added up under {@value #OVERFLOW}, so sums over all
- * tenants stay right. Gauges cannot be added up, so each has that limit by itself, and a tenant
- * whose gauge is removed leaves its place to another. Thread-safe.
+ * Limits the cardinality of the tenant label in the metrics of all components. Counters and
+ * histograms of further tenants are added up under {@value #OVERFLOW}, so sums over all tenants
+ * stay correct. Gauges cannot be added up, so the limit applies to each gauge separately, and a
+ * removed gauge frees its tenant's place. Thread-safe.
  */
 public final class TenantLabelLimit implements MeterFilter {
 
@@ -47,7 +47,7 @@ public final class TenantLabelLimit implements MeterFilter {
         this.limit = limit;
     }
 
-    /** Limits the meters of a registry that has none yet. */
+    /** Installs the limit in a registry that has no meters yet. */
     public static void install(MeterRegistry registry, int limit) {
         TenantLabelLimit filter = new TenantLabelLimit(limit);
         registry.config()
@@ -69,7 +69,10 @@ public final class TenantLabelLimit implements MeterFilter {
         return gauges.computeIfAbsent(gauge.getName(), _ -> HashMultiset.create());
     }
 
-    /** Tenants that get meters of their own: up to 70 each, which take about 40 kB. */
+    /**
+     * Returns how many tenants get their own meters with this heap. A tenant has up to 70 meters,
+     * which take about 40 kB.
+     */
     public static int forHeap(long heapBytes) {
         return Math.clamp(heapBytes >> 20, 100, Integer.MAX_VALUE);
     }

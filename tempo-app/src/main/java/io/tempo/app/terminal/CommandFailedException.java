@@ -1,6 +1,6 @@
 package io.tempo.app.terminal;
 
-/** A command has failed; the message is one line for the user. */
+/** Thrown if a command fails; the message is one line for the user. */
 public class CommandFailedException extends Exception {
 
     private static final long serialVersionUID = 1;

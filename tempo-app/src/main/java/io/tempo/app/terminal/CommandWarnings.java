@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a command says on standard error about its result, a line each, and the exit code that
- * follows from it. Thread-safe.
+ * Prints a command's warnings and notes on standard error, and derives its exit code from them.
+ * Thread-safe.
  */
 public final class CommandWarnings {
 
@@ -43,14 +43,19 @@ public final class CommandWarnings {
         warn(message);
     }
 
-    /** Warns of all that a result lacks; how to get past its own limit is left to the command. */
+    /**
+     * Prints all warnings of a result. Advice on the command's own limit is left to the command.
+     */
     public void report(Caveats caveats) {
         merged(caveats.partial()).forEach(this::partial);
         merged(caveats.missing()).forEach(this::warn);
         caveats.estimated().forEach(this::warn);
     }
 
-    /** An outage gives each partition a warning, and these differ only in their numbers. */
+    /**
+     * Merges warnings that differ only in their numbers, such as one for each partition during an
+     * outage.
+     */
     private static List<String> merged(List<String> messages) {
         Map<String, List<String>> byForm = new LinkedHashMap<>();
         for (String message : messages) {
@@ -79,7 +84,10 @@ public final class CommandWarnings {
         return isPartial() ? ExitCodes.PARTIAL : ExitCodes.SUCCESS;
     }
 
-    /** The failure of a command that lacks what it looked for, which unread data may have. */
+    /**
+     * Creates the exception for something that was not found, but may be in data that could not be
+     * read.
+     */
     public CommandFailedException notFound(String message) {
         return isPartial()
                 ? new CommandFailedException(

@@ -6,7 +6,7 @@ import picocli.CommandLine.ParameterException;
 import java.io.Console;
 import java.util.Locale;
 
-/** Asks the user before something is deleted for good. */
+/** Asks the user for confirmation before something is deleted permanently. */
 public final class Confirmation {
 
     private Confirmation() {}
@@ -21,7 +21,7 @@ public final class Confirmation {
     /**
      * Whether the user answers a question with yes.
      *
-     * @throws ParameterException with the text {@code withoutTerminal}, if there is nobody to ask
+     * @throws ParameterException with the text {@code withoutTerminal}, if there is no terminal
      */
     public static boolean ask(CommandLine command, String question, String withoutTerminal) {
         if (!isPossible()) {

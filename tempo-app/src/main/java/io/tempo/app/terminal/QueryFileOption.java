@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Stack;
 
 /**
- * Puts the text of a file in the place of a command's query. On Windows, Java turns the characters
- * of an argument that are outside the code page into question marks.
+ * The option that reads a command's query from a file. It is needed on Windows, where Java turns an
+ * argument's characters outside the code page into question marks.
  */
 public final class QueryFileOption implements IParameterPreprocessor {
 
@@ -50,7 +50,8 @@ public final class QueryFileOption implements IParameterPreprocessor {
             Path path = Path.of(name);
             String query = Files.size(path) > MAX_BYTES ? "" : textOf(Files.readAllBytes(path));
             if (!query.isEmpty()) {
-                // Words to leave out begin with a dash, as options do.
+                // A query that excludes a word begins with a dash, and must not be parsed as an
+                // option.
                 arguments.push(query.startsWith("-") ? " " + query : query);
                 return true;
             }
@@ -64,7 +65,10 @@ public final class QueryFileOption implements IParameterPreprocessor {
                 command.commandLine(), "--query-file: " + Cells.clean(problem));
     }
 
-    /** Windows PowerShell writes UTF-16, with a byte order mark. Its bytes are not in UTF-8. */
+    /**
+     * Decodes a file as UTF-8, or as UTF-16 if it has that byte order mark, as Windows PowerShell
+     * writes it.
+     */
     private static String textOf(byte[] bytes) throws CharacterCodingException {
         boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xfe;
         return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)

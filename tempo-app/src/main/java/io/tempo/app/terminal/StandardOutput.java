@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Standard output, which, unlike {@link System#out}, tells why a write failed. Thread-safe. */
+/**
+ * A standard output stream that, unlike {@link System#out}, reports why a write failed.
+ * Thread-safe.
+ */
 public final class StandardOutput extends OutputStream {
 
     private final OutputStream out = new FileOutputStream(FileDescriptor.out);
@@ -27,7 +30,9 @@ public final class StandardOutput extends OutputStream {
         }
     }
 
-    /** Why output was lost. Empty if its reader, such as {@code head}, has only seen enough. */
+    /**
+     * Returns why output was lost; empty if the reader, such as {@code head}, just closed the pipe.
+     */
     public Optional<IOException> failure() {
         return Optional.ofNullable(failure).filter(e -> !isClosedPipe(e));
     }

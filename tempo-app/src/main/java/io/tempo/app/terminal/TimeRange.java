@@ -5,14 +5,14 @@ import com.google.common.collect.Range;
 import java.time.Instant;
 
 /**
- * A range in unix seconds.
+ * A command's time range, in Unix seconds.
  *
  * @param startSeconds first second
  * @param endSeconds last second; later than the first
  */
 public record TimeRange(long startSeconds, long endSeconds) {
 
-    /** The seconds that hold a bounded range. */
+    /** Returns the smallest range of whole seconds that covers a bounded range. */
     public static TimeRange holding(Range<Instant> range) {
         Instant end = range.upperEndpoint();
         return new TimeRange(

@@ -2,7 +2,7 @@ package io.tempo.app.token;
 
 import picocli.CommandLine.Command;
 
-/** {@code tempo token}. */
+/** The command {@code tempo token}, which groups the subcommands for access tokens. */
 @Command(
         name = "token",
         mixinStandardHelpOptions = true,

@@ -66,7 +66,10 @@ final class UiSessionService {
                         HttpStatus.NO_CONTENT, HttpHeaderNames.SET_COOKIE, cookie(ctx, "")));
     }
 
-    /** Only the page knows the path and the scheme under which a proxy shows this server. */
+    /**
+     * Builds the cookie. Only the page knows the path and the scheme under which a proxy exposes
+     * this server.
+     */
     private static String cookie(ServiceRequestContext ctx, String secret) {
         String root = ctx.queryParams().get("root", "/");
         boolean https =
@@ -86,8 +89,8 @@ final class UiSessionService {
     }
 
     /**
-     * The token's {@code name} and {@code tenants} if the server asks for one, and with
-     * multitenancy the {@code tenant} of the request if it has one.
+     * Responds with the token's {@code name} and {@code tenants} if the server requires a token.
+     * With multitenancy it adds the request's {@code tenant}, if there is one.
      */
     private static HttpResponse describe(
             ServiceRequestContext ctx, ResponseHeadersBuilder headers) {

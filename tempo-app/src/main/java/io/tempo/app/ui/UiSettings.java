@@ -30,7 +30,7 @@ public final class UiSettings {
     private final BiFunction<TenantId, Boolean, Stored> stored;
 
     /**
-     * The stored blocks of a tenant.
+     * The size and age of a tenant's stored blocks.
      *
      * @param maxBytes 0 for no limit
      * @param ofAllTenants whether the size and the limit are those of all tenants together
@@ -40,7 +40,7 @@ public final class UiSettings {
             long bytes, long maxBytes, boolean ofAllTenants, Optional<Instant> oldest) {}
 
     /**
-     * Settings of a server.
+     * Creates the settings of a server.
      *
      * @param isUnconfigured whether it has no configuration file
      * @param limits a tenant's current query limits

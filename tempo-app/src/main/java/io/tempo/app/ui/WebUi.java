@@ -36,9 +36,9 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 
 /**
- * The routes of the web UI: a page, and its files, whose names change with their content and which
- * browsers therefore cache forever. All addresses are relative, so that it works below any prefix
- * that a proxy puts before them.
+ * Serves the web UI: one HTML page and its assets. Asset names change with their content, so
+ * browsers cache them forever. All addresses are relative, so that the UI works below any proxy
+ * prefix.
  */
 public final class WebUi {
 
@@ -55,8 +55,8 @@ public final class WebUi {
                     "svg", MediaType.SVG_UTF_8);
 
     /**
-     * No resources from other origins, and no markup built from strings, which may come from a
-     * span.
+     * The Content-Security-Policy. It allows no resources from other origins, and no markup built
+     * from strings, which may come from a span.
      */
     private static final String POLICY =
             String.join(
@@ -113,7 +113,7 @@ public final class WebUi {
         route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/", ctx));
         route(server, "/", (ctx, req) -> redirect(home.substring(1), ctx));
         if (!apiPrefix.isEmpty()) {
-            // A proxy may pass on nothing but the prefix.
+            // A proxy may forward only the paths below the prefix.
             String fromParent = home.substring(apiPrefix.lastIndexOf('/') + 1);
             route(server, apiPrefix, (ctx, req) -> redirect(fromParent, ctx));
             route(server, apiPrefix + "/", (ctx, req) -> redirect("ui/", ctx));
@@ -139,7 +139,7 @@ public final class WebUi {
         try {
             TenantId tenant = requester.tenants().getFirst();
             json = settings.json(tenant, ctx);
-            // Only on request, since it visits each block.
+            // Computed only on request, since it visits every block.
             if (ctx.queryParams().contains("stored")) {
                 boolean readsAll = requester.identity().map(Identity::hasAllTenants).orElse(true);
                 settings.addStored(json, tenant, readsAll);

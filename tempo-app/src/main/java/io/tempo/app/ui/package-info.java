@@ -1,2 +1,2 @@
-/** Serves the web UI, whose files module {@code tempo-ui} makes. */
+/** Serves the web UI, whose files the module {@code tempo-ui} builds. */
 package io.tempo.app.ui;

@@ -12,10 +12,11 @@ import java.util.UUID;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Work on blocks for one worker. If the job yields a block, the worker writes all its objects
- * except {@code meta.json}; the scheduler publishes that and marks the inputs as compacted.
+ * A backend-worker's job on some blocks, such as a merge. If the job yields a block, the worker
+ * writes all its objects except {@code meta.json}; the scheduler publishes that and marks the
+ * inputs as compacted.
  *
- * @param id of this attempt
+ * @param id the ID of this attempt
  * @param inputs at least one
  * @param output id of the new block or trace list; no other attempt uses it
  */
@@ -46,7 +47,7 @@ public record BlockJob(
      * @param others blocks whose fragments of the inputs' traces count in the choice
      */
     public record Drop(JobTraceFilter traces, List<BlockMeta> others) implements Operation {
-        /** For traces that are chosen by their ids. */
+        /** Creates the operation for traces that are selected by their IDs. */
         public Drop(JobTraceFilter traces) {
             this(traces, List.of());
         }
@@ -55,7 +56,7 @@ public record BlockJob(
     /** Rewrites the only input without the spans that other blocks have too. */
     public record DropDuplicates(List<BlockMeta> originals) implements Operation {}
 
-    /** Makes the index of each input. */
+    /** Builds the index of each input block. */
     public record IndexBlocks() implements Operation {}
 
     /** Merges the indexes of the inputs into a day file. */

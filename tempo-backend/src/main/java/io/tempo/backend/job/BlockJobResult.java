@@ -40,7 +40,7 @@ public sealed interface BlockJobResult {
     }
 
     /**
-     * One input is unreadable.
+     * The job failed because one input block is unreadable.
      *
      * @param reason names the object and the damage
      */
@@ -50,7 +50,7 @@ public sealed interface BlockJobResult {
      * Nothing was merged, because a trace would become too large for one block, or a block has
      * unknown columns.
      *
-     * @param inputs those to keep apart, at least one; the others may be merged
+     * @param inputs the blocks that must not be merged, at least one; the others may be merged
      * @param reason names the trace and its size, or the column
      */
     record Oversized(List<UUID> inputs, String reason) implements BlockJobResult {
@@ -61,9 +61,9 @@ public sealed interface BlockJobResult {
     }
 
     /**
-     * An index job has ended.
+     * The result of an index job.
      *
-     * @param files those that it has stored
+     * @param files the index files that the job has stored
      * @param problem why inputs are in none of them; empty if all are, or the job was stopped
      */
     record Indexed(List<IndexEntry> files, String problem) implements BlockJobResult {

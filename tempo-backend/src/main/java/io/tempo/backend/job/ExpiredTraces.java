@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Traces whose retention has ended. The first rule that matches a trace decides.
+ * Selects the traces whose retention has ended. The first rule that matches a trace decides.
  *
  * @param others whether traces that match no rule are expired
  */
@@ -48,7 +48,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements JobTrac
                                     QuerySemanticsRevision.revisions(
                                             (Pipeline) RedactionSelector.parse(query).body())));
 
-    /** Takes rules that the configuration has validated. */
+    /** Creates the selection from rules that the configuration has already validated. */
     public ExpiredTraces {
         rules = List.copyOf(rules);
     }
@@ -71,7 +71,8 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements JobTrac
         StringBuilder flags = new StringBuilder();
         for (Rule rule : rules) {
             queries.putInt(rule.query.length()).putString(rule.query, StandardCharsets.UTF_8);
-            // What earlier releases have dropped under this rule is not what it drops now.
+            // Include the query's revisions: under earlier releases the same rule dropped other
+            // traces.
             REVISIONS.getUnchecked(rule.query).forEach(revision -> queries.putInt(-revision));
             flags.append(rule.expired ? '1' : '0');
         }

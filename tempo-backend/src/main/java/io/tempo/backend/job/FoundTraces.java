@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * All fragments of the traces that earlier searches have found.
+ * Selects all fragments of the traces that earlier search jobs have found.
  *
  * @param lists the {@linkplain BlockJob#output outputs} of those searches
  */

@@ -10,7 +10,7 @@ public enum JobKind {
     RETENTION,
     /** Finds or drops the traces of a redaction. */
     REDACTION,
-    /** Makes indexes or a day file; changes no block. */
+    /** Builds block indexes or a day file, and changes no block. */
     INDEX;
 
     /** The name in sentences: {@code compaction}. */
@@ -21,7 +21,7 @@ public enum JobKind {
     /**
      * The kind with a {@link #text}.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if no kind has this name
      */
     public static JobKind of(String text) {
         return valueOf(text.toUpperCase(Locale.ROOT));

@@ -8,14 +8,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A scheduler as its workers see it. Thread-safe. */
+/**
+ * The interface through which workers get jobs from a scheduler and report their results.
+ * Thread-safe.
+ */
 public interface JobSource {
 
     /** The interval of a worker's heartbeats. */
     Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(20);
 
     /**
-     * Takes a job. The worker must call {@link #isWanted} every {@link #HEARTBEAT_INTERVAL}.
+     * Assigns a job to a worker, which must then call {@link #isWanted} every {@link
+     * #HEARTBEAT_INTERVAL}.
      *
      * @param worker the worker's unique name
      * @return empty if there is no job now
@@ -24,8 +28,8 @@ public interface JobSource {
     Optional<BlockJob> next(String worker) throws IOException;
 
     /**
-     * As {@link #next}, for a job of the kind {@link JobKind#INDEX}. A worker asks when there is no
-     * other job.
+     * Assigns a job of the kind {@link JobKind#INDEX}, under the rules of {@link #next}. A worker
+     * asks for one when there is no other job.
      */
     default Optional<BlockJob> nextIndexJob(String worker) throws IOException {
         return Optional.empty();
@@ -54,7 +58,7 @@ public interface JobSource {
     boolean isWanted(UUID job) throws IOException;
 
     /**
-     * Ends a job. May be repeated if the outcome of the call is unknown.
+     * Reports the result of a job. The call may be repeated if its outcome is unknown.
      *
      * @return false if the scheduler has given up the job and discards its result
      * @throws IOException if the scheduler is unreachable or cannot store the result

@@ -17,7 +17,7 @@ public sealed interface JobTraceFilter permits RedactionSelector, ExpiredTraces,
     }
 
     /**
-     * A filter for these traces; use one for each thread.
+     * Returns a filter that drops these traces; use one for each thread.
      *
      * @throws IOException if a list cannot be read
      * @throws IllegalArgumentException if a query is invalid

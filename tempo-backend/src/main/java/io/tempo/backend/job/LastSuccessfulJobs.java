@@ -14,7 +14,7 @@ public final class LastSuccessfulJobs {
     private final MeterRegistry registry;
     private final Map<JobKind, AtomicLong> seconds = new ConcurrentHashMap<>();
 
-    /** A kind of job gets its series with its first success. */
+    /** Creates the gauge. A kind of job gets its series at its first success. */
     public LastSuccessfulJobs(String name, MeterRegistry registry) {
         this.name = name;
         this.registry = registry;

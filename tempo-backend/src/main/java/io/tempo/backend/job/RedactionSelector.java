@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The traces of a redaction, by ids or by a query. Immutable.
+ * Selects the traces that a redaction deletes, by their IDs or by a query. Immutable.
  *
  * @param traceIds empty if there is a query
  * @param query TraceQL that finds spans; null if there are ids
@@ -119,7 +119,7 @@ public record RedactionSelector(
         return query != null && SpanRelations.needsWholeTraces(parse(query));
     }
 
-    /** This selector without the traces that begin after a time. */
+    /** Returns a copy of this selector that excludes the traces that begin after a time. */
     public RedactionSelector until(Instant time) {
         Instant end = from != null && from.isAfter(time) ? from : time;
         return to != null && to.isBefore(end)

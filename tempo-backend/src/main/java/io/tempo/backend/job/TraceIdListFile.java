@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** The ids of traces that a search has found: 16 bytes each, in an object beside its output. */
+/**
+ * Stores the IDs of the traces that a search job has found, at 16 bytes each, in an object next to
+ * the job's output.
+ */
 public final class TraceIdListFile {
 
     private TraceIdListFile() {}

@@ -7,10 +7,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Spans that were received recently and exist outside the stored blocks. Thread-safe. */
+/**
+ * Gives a redaction access to recently received spans, which exist outside the stored blocks.
+ * Thread-safe.
+ */
 public interface RecentSpans {
 
-    /** For deployments in which every acknowledged span is only in stored blocks. */
+    /**
+     * The instance for deployments in which every acknowledged span is already in stored blocks.
+     */
     RecentSpans NONE =
             new RecentSpans() {
                 @Override
@@ -68,7 +73,7 @@ public interface RecentSpans {
     }
 
     /**
-     * The requests that a tenant has sent so far. Those in Kafka cannot be forgotten.
+     * Returns the requests that a tenant has sent so far. Those in Kafka cannot be forgotten.
      *
      * @throws IOException if they cannot be determined now
      */
@@ -76,7 +81,7 @@ public interface RecentSpans {
         return () -> {};
     }
 
-    /** This process's own copies of some spans that are in stored blocks. For one thread. */
+    /** This process's local copies of spans that are also in stored blocks. Not thread-safe. */
     interface Copies {
         /**
          * Deletes them. It is called once all processes know these blocks, and again until nothing
@@ -105,11 +110,11 @@ public interface RecentSpans {
      */
     record Holder(String name, boolean isRunning) {}
 
-    /** Watches the live-stores in other processes for one redaction. For one thread. */
+    /** Watches the live-stores in other processes for one redaction. Not thread-safe. */
     interface Holders {
         /**
-         * Those that may still have spans before the mark, also if they were only seen in an
-         * earlier call.
+         * Returns the live-stores that may still hold spans from before the mark, including those
+         * that only an earlier call saw.
          *
          * @throws IOException if that cannot be determined now
          */

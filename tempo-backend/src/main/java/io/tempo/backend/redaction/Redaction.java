@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  *     RedactionSelectorStore} or an earlier version kept them in the shared state
  * @param dryRun whether the traces are only counted
  * @param rewritten since when no block has the traces; null before, and again if more are found
- * @param hidden since when no process finds the traces; null likewise
+ * @param hidden the time since which no process finds the traces; null until then
  * @param done when the last copy of the traces was deleted; null before
  * @param found traces found so far. A trace counts once for each block that has it, except in the
  *     result of a dry run
@@ -70,7 +70,10 @@ public record Redaction(
         DONE
     }
 
-    /** How far a query has been evaluated. Stays {@code OPEN} for ids alone, and in a dry run. */
+    /**
+     * The progress of a redaction's query. It stays {@code OPEN} for a redaction by IDs alone, and
+     * in a dry run.
+     */
     public enum Search {
         OPEN,
         /** Some blocks were unreadable; the search is repeated once they are repaired or gone. */
@@ -106,12 +109,14 @@ public record Redaction(
         return !dryRun && waitingFor != null && waitingFor.startsWith(BLOCKED);
     }
 
-    /** With a selector, or without one for null. */
+    /** Returns a copy with this selector, or without one if it is null. */
     public Redaction withTraces(RedactionSelector selector) {
         return change(next -> next.traces = selector);
     }
 
-    /** With more traces found, so that queries may find them again for now. */
+    /**
+     * Returns a copy that has found more traces, which queries may therefore find again for now.
+     */
     public Redaction withFound(long more) {
         return change(next -> {
             next.found += more;
@@ -120,18 +125,21 @@ public record Redaction(
         });
     }
 
-    /** With another list of found traces. A real redaction counts them when it removes them. */
+    /**
+     * Returns a copy with one more list of found traces. Unless this is a dry run, they are counted
+     * when they are removed.
+     */
     public Redaction withList(UUID list, long traces) {
         Redaction listed = change(next -> next.lists.add(list));
         return dryRun ? listed.withFound(traces) : listed;
     }
 
-    /** A dry run that begins to count again. */
+    /** Returns a copy of a dry run that restarts its count. */
     public Redaction withoutLists() {
         return withFound(-found).change(next -> next.lists.clear());
     }
 
-    /** With the search at another step; the blocks are then examined again. */
+    /** Returns a copy whose search is at another step, so that the blocks are examined again. */
     public Redaction withSearch(Search step) {
         return withFound(0).change(next -> next.search = step);
     }
@@ -141,32 +149,35 @@ public record Redaction(
         return searchedUntil == null ? selector : selector.until(searchedUntil);
     }
 
-    /** With the end of the first search. */
+    /** Returns a copy that records when the first search ended. */
     public Redaction withSearchedUntil(Instant time) {
         return change(next -> next.searchedUntil = time);
     }
 
-    /** With an obstacle, or without one for null. */
+    /** Returns a copy that is waiting for an obstacle, or for none if it is null. */
     public Redaction withWaitingFor(String obstacle) {
         return change(next -> next.waitingFor = obstacle);
     }
 
-    /** With one more warning. */
+    /** Returns a copy with one more warning. */
     public Redaction withWarning(String text) {
         return change(next -> next.warning = warning == null ? text : warning + "; " + text);
     }
 
-    /** No block has the traces any more. */
+    /** Returns a copy in the state in which no block has the traces any more. */
     public Redaction rewrittenAt(Instant time) {
         return change(next -> next.rewritten = time);
     }
 
-    /** No process finds the traces any more. */
+    /** Returns a copy in the state in which no process finds the traces any more. */
     public Redaction hiddenAt(Instant time) {
         return change(next -> next.hidden = time);
     }
 
-    /** No file has the traces any more; for a dry run, the count is complete. */
+    /**
+     * Returns a copy in the state in which no file has the traces any more, or a dry run's count is
+     * complete.
+     */
     public Redaction asErased() {
         return change(next -> next.erased = true);
     }
@@ -181,7 +192,7 @@ public record Redaction(
         });
     }
 
-    /** Given up. */
+    /** Returns a copy that has failed permanently. */
     public Redaction failedAt(Instant time, String reason) {
         return doneAt(time).change(next -> next.problem = reason);
     }

@@ -43,7 +43,7 @@ public final class RedactionApi {
 
     private final RedactionManager redactions;
 
-    /** An API that serves nothing yet. */
+    /** Creates the API; {@link #register} adds its routes. */
     public RedactionApi(RedactionManager redactions) {
         this.redactions = redactions;
     }
@@ -56,7 +56,7 @@ public final class RedactionApi {
     /**
      * Adds the routes.
      *
-     * @param prefix of the whole HTTP API; usually empty
+     * @param prefix the path prefix of the whole HTTP API; usually empty
      */
     public void register(ServerBuilder http, String prefix) {
         http.route()

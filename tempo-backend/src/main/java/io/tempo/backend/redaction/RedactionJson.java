@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 
-/** A {@link Redaction} as JSON, in the shared state and in API responses. */
+/** Converts a {@link Redaction} to and from JSON, for the shared state and for API responses. */
 final class RedactionJson {
 
     private RedactionJson() {}
@@ -25,7 +25,7 @@ final class RedactionJson {
         return common(redaction).put("state", redaction.state().name().toLowerCase(Locale.ROOT));
     }
 
-    /** The stored form. */
+    /** Returns a redaction in the form that is stored in the shared state. */
     static ObjectNode write(Redaction redaction) {
         ObjectNode node = common(redaction).put("tenant", redaction.tenant().value());
         put(node, "rewritten", redaction.rewritten());

@@ -33,7 +33,7 @@ public final class RedactionManager {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionManager.class);
 
-    /** Their field in the shared state. */
+    /** The field of the shared state that holds the redactions. */
     private static final String KEY = "redactions";
 
     /** Finished redactions stay in the list for this long. */
@@ -93,7 +93,7 @@ public final class RedactionManager {
      * Submits a redaction. The backend-scheduler sees it within seconds.
      *
      * @param dryRun whether the traces are only counted
-     * @param caller for the log
+     * @param caller who submits the redaction, for the log
      * @throws TooManyRedactionsException if the limit of open redactions is reached
      * @throws IOException if the request cannot be stored; it may have been
      */
@@ -139,11 +139,12 @@ public final class RedactionManager {
     }
 
     /**
-     * For a process that stores a copy of a trace outside the blocks. If it gets the same result
-     * before it reads the trace and after it has stored the copy, no redaction can have missed the
-     * copy: one that is submitted later finds it in the store.
+     * Returns a version of the redactions that concern a trace, for a process that stores a copy of
+     * it outside the blocks. If the version is the same before the trace is read and after the copy
+     * is stored, no redaction can have missed the copy: one that is submitted later finds it in the
+     * store.
      *
-     * @param spans of the trace, as far as they are known yet
+     * @param spans the trace's spans, as far as they are known yet
      * @return empty while a redaction may be removing the trace
      * @throws IOException if the state or a redaction's objects cannot be read
      */
@@ -183,7 +184,7 @@ public final class RedactionManager {
         return !selectors.chosen(redaction, traces, Set.of(trace)).isEmpty();
     }
 
-    /** One of the redactions {@linkplain #of(TenantId) of a tenant}. */
+    /** Finds one of a {@linkplain #of(TenantId) tenant's redactions} by its ID. */
     Optional<Redaction> find(TenantId tenant, String id) throws IOException {
         return matching(r -> r.tenant().equals(tenant) && r.id().toString().equals(id)).stream()
                 .findAny();

@@ -66,7 +66,7 @@ public final class RedactionSelectorStore {
         }
     }
 
-    /** Those of some traces that a redaction names, or that its search has found so far. */
+    /** Returns which of some traces a redaction names, or its search has found so far. */
     public Set<TraceId> chosen(
             Redaction redaction, RedactionSelector traces, Set<TraceId> candidates)
             throws IOException {

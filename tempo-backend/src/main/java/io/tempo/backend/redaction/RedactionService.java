@@ -33,7 +33,7 @@ public final class RedactionService {
     private final RedactionManager redactions;
     private final BlockList blocks;
 
-    /** A service that is not registered yet. */
+    /** Creates the service without registering it. */
     public RedactionService(RedactionManager redactions, BlockList blocks) {
         this.redactions = redactions;
         this.blocks = blocks;

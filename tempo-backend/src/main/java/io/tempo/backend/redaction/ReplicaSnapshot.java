@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The identical instances on a store, as one of them knows them now.
+ * The replicas that share a store, as one of them currently knows them.
  *
  * @param self empty until this instance has joined
  * @param isComplete false if there may be further instances
@@ -17,7 +17,7 @@ public record ReplicaSnapshot(Optional<Instance> self, List<Instance> others, bo
     }
 
     /**
-     * One incarnation of an instance.
+     * One run (incarnation) of a replica.
      *
      * @param name stays the same as long as the instance keeps its disk
      * @param hasLocalLog whether its disk has spans that a restart would bring back

@@ -1,6 +1,6 @@
 package io.tempo.backend.redaction;
 
-/** The limit of open redactions is reached; the request may succeed later. */
+/** Thrown if the limit of open redactions is reached; the request may succeed later. */
 public final class TooManyRedactionsException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

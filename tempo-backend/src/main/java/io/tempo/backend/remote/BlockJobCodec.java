@@ -35,7 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Jobs and their results as messages. */
+/** Converts block jobs and their results to and from protobuf messages. */
 final class BlockJobCodec {
 
     /** The protocol version; workers and schedulers must have the same. */

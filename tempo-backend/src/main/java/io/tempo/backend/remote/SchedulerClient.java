@@ -170,7 +170,10 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
         throw new IOException("backend-scheduler " + address.authority() + ": " + reason, failure);
     }
 
-    /** All addresses of the name, the one that answered last first. */
+    /**
+     * Returns all addresses of the scheduler's host name, starting with the one that responded
+     * last.
+     */
     private List<Endpoint> hosts() throws IOException {
         if (address.isIpAddrOnly()) {
             return List.of(address);

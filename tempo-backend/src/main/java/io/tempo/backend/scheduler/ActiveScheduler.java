@@ -85,7 +85,7 @@ final class ActiveScheduler {
     /** The merges that this scheduler has assigned, by job. Guarded by the job lock. */
     private final Map<UUID, Assigned> assigned = new HashMap<>();
 
-    /** A merge, and the space that its output may take. */
+    /** An assigned merge, and the disk space that its output may take. */
     private record Assigned(MergeQueue.Merge merge, long bytes) {}
 
     ActiveScheduler(
@@ -146,7 +146,7 @@ final class ActiveScheduler {
     // ---- jobs ----
 
     /**
-     * As {@link JobSource#next}.
+     * Implements {@link JobSource#next}.
      *
      * @throws IOException if the assignment cannot be stored
      */
@@ -185,7 +185,9 @@ final class ActiveScheduler {
         }
     }
 
-    /** Makes the blocks of the next job busy; for a merge, without a request to the store. */
+    /**
+     * Marks the blocks of the next job as busy. For a merge, this needs no request to the store.
+     */
     private Optional<BlockJob> reserve(String worker) throws IOException {
         synchronized (jobLock) {
             if (!ready) {
@@ -221,7 +223,7 @@ final class ActiveScheduler {
         return assigned.values().stream().mapToLong(Assigned::bytes).sum();
     }
 
-    /** As {@link JobSource#nextIndexJob}. */
+    /** Implements {@link JobSource#nextIndexJob}. */
     Optional<BlockJob> nextIndexJob(String worker) throws IOException {
         return ready && disk.hasRoomFor(0) ? indexes.next(worker) : Optional.empty();
     }
@@ -332,7 +334,7 @@ final class ActiveScheduler {
         }
     }
 
-    /** As {@link JobSource#isWanted}. */
+    /** Implements {@link JobSource#isWanted}. */
     boolean isWanted(UUID id) {
         if (stateStore.state().job(id).isEmpty()) {
             return indexes.isWanted(id);
@@ -343,7 +345,7 @@ final class ActiveScheduler {
 
     // ---- results ----
 
-    /** As {@link JobSource#report}. */
+    /** Implements {@link JobSource#report}. */
     boolean report(UUID id, BlockJobResult result) throws IOException {
         if (indexes.report(id, result)) {
             return true;
@@ -383,7 +385,9 @@ final class ActiveScheduler {
         return true;
     }
 
-    /** An input of a running job that another program has removed. Busy blocks need no lock. */
+    /**
+     * Returns an input of a running job that another program has deleted. Busy blocks need no lock.
+     */
     private Optional<UUID> goneInput(UUID id) throws IOException {
         RunningJob job = stateStore.state().job(id).orElse(null);
         for (UUID input : job == null ? List.<UUID>of() : job.inputs()) {
@@ -646,7 +650,7 @@ final class ActiveScheduler {
         disk.makeRoom();
     }
 
-    /** Makes a pass of retention, after copying the spans that pins must keep. */
+    /** Runs one retention pass, after copying the spans that pins must keep. */
     void retain() throws IOException {
         pins.run();
         retention.run();

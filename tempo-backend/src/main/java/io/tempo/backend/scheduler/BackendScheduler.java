@@ -75,7 +75,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /** Maintenance, redactions and the disk watch change the same blocks, so they take turns. */
     private final Object turn = new Object();
 
-    /** Null while another process has the lease, or may have it. */
+    /** The active scheduler; null while another process has the lease, or may have it. */
     private volatile ActiveScheduler active;
 
     /** Whether Tempo's own scheduler is working on the store. */
@@ -87,7 +87,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /**
      * Creates a scheduler, which is idle until it is {@linkplain #start started}.
      *
-     * @param name of this process in logs and on the status page
+     * @param name this process's name in logs and on the status page
      * @param refresh polls the blocks at once, and marks the lists of failing tenants as incomplete
      */
     public BackendScheduler(SchedulerContext context, String name, BlockListRefresh refresh) {
@@ -163,7 +163,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     // ---- the lease ----
 
-    /** As {@link SharedState#isRenewedByAnother}. */
+    /** Delegates to {@link SharedState#isRenewedByAnother}. */
     public boolean isLeaseRenewedByAnother() {
         return shared.isRenewedByAnother();
     }
@@ -284,7 +284,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         return paused;
     }
 
-    // One run of a periodic task, for tests with simulated time.
+    // Tests with simulated time call these methods to run a periodic task once.
 
     void keepLease() {
         leaseKeeper.runOnce();

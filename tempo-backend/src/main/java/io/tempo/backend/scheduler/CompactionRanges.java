@@ -25,7 +25,10 @@ final class CompactionRanges {
     private static final int BLOCKS_PER_WINDOW = 6;
     private static final long FULL_BYTES = SizeThresholds.get("hashRangeBytes", 1 << 30);
 
-    /** With a smaller share of bytes in narrow blocks, these are just blocks of a few traces. */
+    /**
+     * The share of bytes that must be in blocks with narrow hash ranges. Below it, they are narrow
+     * only because they have few traces.
+     */
     private static final double MIN_NARROW_SHARE = 0.1;
 
     private final long windowSeconds;

@@ -121,8 +121,9 @@ final class DeduplicationPlanner {
     }
 
     /**
-     * An expired block cannot be an original, because queries do not read it. But a deduplicated
-     * one would not be compared with the new block after it is restored.
+     * Returns whether a block is near an expired block that may be restored. An expired block
+     * cannot serve as an original, because queries do not read it. But after its restoration, it
+     * would not be compared with the deduplicated block.
      */
     private static boolean isNearRestorable(BlockMeta block, TenantBlocks blocks) {
         return blocks.compacted().stream()

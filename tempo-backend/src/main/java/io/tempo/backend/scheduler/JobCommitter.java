@@ -121,7 +121,10 @@ final class JobCommitter {
         stateStore.changeLater(state -> state.without(commit));
     }
 
-    /** A redaction rewrites expired blocks, too. The new block is then expired in the same way. */
+    /**
+     * Returns the expiry that a job's output inherits. A redaction also rewrites expired blocks,
+     * and their replacements stay expired.
+     */
     private Optional<ExpiredBlocks.Expiry> expiry(RunningJob job) throws IOException {
         UUID input = job.inputs().getFirst();
         if (job.redaction() == null || context.store().has(job.tenant(), input, BlockStore.META)) {

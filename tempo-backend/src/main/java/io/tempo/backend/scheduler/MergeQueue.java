@@ -82,7 +82,7 @@ final class MergeQueue {
             this(tenant, inputs, expired, false);
         }
 
-        /** A merge that drops nothing. */
+        /** Creates a merge that drops no traces. */
         static Merge of(TenantId tenant, List<BlockMeta> inputs) {
             return new Merge(tenant, inputs, null);
         }
@@ -143,8 +143,8 @@ final class MergeQueue {
     }
 
     /**
-     * The next merge; null if there is none for now. Its blocks may have been taken for something
-     * else since it was planned.
+     * Returns the next merge; null if there is none for now. Another job may have taken its blocks
+     * since it was planned.
      */
     Merge next(SchedulerState state) {
         takeInFullMerges();
@@ -229,7 +229,10 @@ final class MergeQueue {
         hasManyBlocks = all.size() > context.settings().manyBlocks();
     }
 
-    /** Takes one merge of each tenant in turn, so that a large tenant does not hold up others. */
+    /**
+     * Plans the merges, taking one of each tenant in turn, so that a large tenant does not delay
+     * the others.
+     */
     private void plan(SchedulerState state) {
         plannedAt = context.clocks().nanos();
         changed = false;
@@ -352,7 +355,7 @@ final class MergeQueue {
                 .toList();
     }
 
-    /** As {@link MergeSelector#unmergedAge}; callable from any thread. */
+    /** Returns a tenant's {@link MergeSelector#unmergedAge}; may be called from any thread. */
     Duration unmergedAge(TenantId tenant) {
         CompactionPolicy policy = context.policy().apply(tenant);
         List<BlockMeta> live = context.blocks().blocks(tenant).live();

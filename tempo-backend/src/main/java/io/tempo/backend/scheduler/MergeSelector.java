@@ -42,13 +42,19 @@ final class MergeSelector {
     /** Inputs of a merge of small blocks in a window that is still open. */
     private static final int OPEN_WINDOW_INPUTS = 4;
 
-    /** For this long after its end, the leftovers of a window are merged whatever their sizes. */
+    /**
+     * For this long after a compaction window ends, its remaining blocks are merged regardless of
+     * their sizes.
+     */
     private static final Duration CLOSING = Duration.ofMinutes(20);
 
     /** Later, a block is rewritten only for others with an eighth of its traces. */
     private static final int MAX_REWRITE_FACTOR = 8;
 
-    /** Fewer blocks of received spans in a window may rightly be waiting for more. */
+    /**
+     * The number of unmerged new blocks in a window that counts as a backlog. Fewer may just be
+     * waiting for more.
+     */
     private static final int PILE = 32;
 
     private static final Comparator<Candidate> ORDER =
@@ -72,8 +78,8 @@ final class MergeSelector {
      *
      * @param level -1 for older blocks, which are merged regardless of level
      * @param age in windows; negative for the future
-     * @param replicationFactor of all blocks
-     * @param part of the window, if a dividing time falls into it
+     * @param replicationFactor the replication factor of all blocks in the group
+     * @param part which part of the window, if a dividing time falls into it
      * @param range see {@link CompactionRanges}
      */
     private record Group(int level, long age, int replicationFactor, int part, HashRange range)
@@ -143,8 +149,9 @@ final class MergeSelector {
     }
 
     /**
-     * As {@link #select}, for small blocks: these are merged in wide windows, regardless of level.
-     * The open window waits for several inputs, because replaced blocks stay listed for a while.
+     * Selects merges of small blocks, like {@link #select} but in wide windows and regardless of
+     * level. The open window waits for several inputs, because replaced blocks stay listed for a
+     * while.
      */
     static List<List<BlockMeta>> selectSmall(
             Collection<BlockMeta> blocks,

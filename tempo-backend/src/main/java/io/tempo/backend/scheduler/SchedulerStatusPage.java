@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** The text of {@code /status/backendscheduler}. */
+/** Renders the page {@code /status/backendscheduler}. */
 final class SchedulerStatusPage {
 
     private static final int MAX_FINISHED = 20;

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * <p>There are two lengths because only a merge of blocks older than a day shortens {@link
  * BlockMeta#replaces}, which would otherwise keep the id of every received block in memory.
  *
- * @param recent for blocks that ended within the last day
- * @param old for earlier blocks
+ * @param recent the window length for blocks that ended within the last day
+ * @param old the window length for older blocks
  * @param smallBytes blocks below this size are small
  */
 record WideCompactionWindows(Duration recent, Duration old, long smallBytes) {

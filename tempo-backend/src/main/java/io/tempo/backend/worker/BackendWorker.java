@@ -192,7 +192,7 @@ public final class BackendWorker implements AutoCloseable {
         return now.isEmpty() || now.equals(WAITING) ? Optional.empty() : Optional.of(now);
     }
 
-    /** Says so while the scheduler is a standby, which leaves the worker ready. */
+    /** Returns a note while the scheduler is a standby. The worker stays ready then. */
     public Optional<String> waitingReason() {
         return Optional.of(problem).filter(WAITING::equals);
     }

@@ -65,7 +65,7 @@ public final class BlockIndexer {
      * Runs a job. A block that fails does not hold up the others. The job ends early, with the
      * files made so far, if the thread is interrupted or the scheduler no longer wants it.
      *
-     * @param heapBytes that the job may take
+     * @param heapBytes the heap that the job may use
      */
     public BlockJobResult run(BlockJob job, JobSource scheduler, long heapBytes) {
         return run(job, scheduler, heapBytes, () -> {});

@@ -66,7 +66,8 @@ public final class BlockRewriter {
      *
      * @param config how blocks are written; they keep the version of their inputs, except that
      *     vParquet3 becomes vParquet4
-     * @param dedicatedColumns of each tenant, not cached; empty if they are chosen automatically
+     * @param dedicatedColumns returns each tenant's dedicated columns, and is not cached; empty if
+     *     they are chosen automatically
      */
     public BlockRewriter(
             BlockStore store,
@@ -185,7 +186,7 @@ public final class BlockRewriter {
         return false;
     }
 
-    /** A filter that judges traces together with their fragments in other blocks. */
+    /** Returns a filter that evaluates traces together with their fragments in other blocks. */
     private DropFilter filter(BlockJob job, JobTraceFilter traces, List<BlockMeta> others)
             throws IOException {
         if (others.isEmpty()) {

@@ -24,14 +24,18 @@ import java.util.stream.Stream;
 /**
  * Runs one {@link BlockJob.Search}. A search of whole traces also reads the neighbouring blocks, so
  * one damaged block would fail the jobs of all its neighbours. The search therefore goes on without
- * such blocks, and reports them. For one thread.
+ * such blocks, and reports them. Not thread-safe.
  */
 final class BlockSearch {
 
-    /** With more unreadable blocks, the store itself is probably failing. */
+    /**
+     * The most unreadable blocks that are skipped. With more, the store itself is probably failing.
+     */
     private static final int MAX_UNREADABLE = 16;
 
-    /** Makes the filter that evaluates the inputs' traces with their fragments in other blocks. */
+    /**
+     * Creates the filter that evaluates the inputs' traces with their fragments in other blocks.
+     */
     interface Filters {
         DropFilter with(List<BlockMeta> others) throws IOException;
     }

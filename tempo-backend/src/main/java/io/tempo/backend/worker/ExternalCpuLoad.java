@@ -11,10 +11,9 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The share of the machine's or container's processors, from 0 to 1, that other processes and other
- * threads than the given ones have used since the last measurement. The time of the garbage
- * collector and the JIT compiler is divided among the threads in proportion to their own.
- * Thread-safe.
+ * Measures the CPU load outside some given threads since the last measurement, as a share from 0 to
+ * 1 of the machine's or container's processors. The time of the garbage collector and the JIT
+ * compiler is divided among the threads in proportion to their own. Thread-safe.
  */
 final class ExternalCpuLoad implements ToDoubleFunction<Collection<Thread>> {
 
@@ -28,7 +27,7 @@ final class ExternalCpuLoad implements ToDoubleFunction<Collection<Thread>> {
     private long lastProcessNanos = system.getProcessCpuTime();
     private Map<Long, Long> lastThreadNanos = threadNanos();
 
-    /** A process that has just started is busy. */
+    /** The last measured load. It starts at 1, since a process that has just started is busy. */
     private double load = 1;
 
     @Override

@@ -2,7 +2,7 @@ package io.tempo.backend.worker;
 
 import io.tempo.core.memory.MemoryAccount;
 
-/** The part of the worker's memory account that one job uses. For one thread. */
+/** The part of the worker's memory account that one job uses. Not thread-safe. */
 final class JobMemory implements AutoCloseable {
 
     private final MemoryAccount account;

@@ -18,10 +18,10 @@ final class JobPacing {
     private final Collection<Thread> threads;
     private final Predicate<Duration> pause;
 
-    /** Only the first job uses it, or a poll while no job runs. */
+    /** The throttle, which only the first job uses, or a poll while no job runs. */
     private final LowPriorityThrottle priority;
 
-    /** In the order of their priority. Changed while this is locked. */
+    /** The running jobs, by priority. Modified only while this object is locked. */
     private final List<Pace> running = new CopyOnWriteArrayList<>();
 
     /**
@@ -69,7 +69,7 @@ final class JobPacing {
                 && needed <= resources.spareBytes().getAsLong();
     }
 
-    /** As {@link LowPriorityThrottle#wasIdle}; only while no job runs. */
+    /** Delegates to {@link LowPriorityThrottle#wasIdle}. Call it only while no job runs. */
     void wasIdle(Duration time) {
         priority.wasIdle(time);
     }
@@ -77,7 +77,7 @@ final class JobPacing {
     /**
      * Begins a job on the calling thread.
      *
-     * @param bytes of its inputs
+     * @param bytes the size of the job's inputs
      * @param isUrgent whether somebody waits for it, so that it does not pause as the first job
      */
     synchronized Pace begin(long bytes, boolean isUrgent) {
@@ -94,7 +94,7 @@ final class JobPacing {
         }
     }
 
-    /** What a job calls between its steps, and closes at its end. */
+    /** The pacing of one job, which calls it between its steps and closes it at its end. */
     final class Pace implements Runnable, AutoCloseable {
         private final Thread thread = Thread.currentThread();
         private final boolean isUrgent;

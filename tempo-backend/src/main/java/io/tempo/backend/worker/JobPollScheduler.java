@@ -95,7 +95,7 @@ final class JobPollScheduler {
         notifyAll();
     }
 
-    /** Makes a poll due, since one job often leads to the next. */
+    /** Schedules a poll, since one job often leads to the next. */
     synchronized void jobEnded() {
         jobs--;
         misses = 0;

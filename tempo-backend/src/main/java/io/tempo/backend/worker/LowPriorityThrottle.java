@@ -20,7 +20,7 @@ final class LowPriorityThrottle {
 
     private static final long MAX_CREDIT_NANOS = Duration.ofMinutes(2).toNanos();
 
-    /** A job pauses for up to a second, and one more for so many bytes. */
+    /** A job may pause for one second, plus one more for each of this many bytes of input. */
     private static final long BYTES_PER_SECOND = 4 << 20;
 
     /** Ingest may never relent, and must not use up the pauses that queries need. */
@@ -35,7 +35,7 @@ final class LowPriorityThrottle {
     /**
      * Creates the priority of a worker that has been idle.
      *
-     * @param others as {@link ExternalCpuLoad}
+     * @param others the CPU load of other work; see {@link ExternalCpuLoad}
      * @param delaysQueries whether a query runs in this process, and could use the job's processor
      * @param pause waits; true if the worker is stopping
      */

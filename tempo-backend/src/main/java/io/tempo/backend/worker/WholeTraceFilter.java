@@ -33,13 +33,16 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Applies a filter to whole traces. The traces that a job's blocks share with each other or with
- * other blocks are judged in advance, with all their fragments. For one thread.
+ * Applies a filter to whole traces. Traces that a job's blocks share with each other or with other
+ * blocks are evaluated in advance, with all their fragments. Not thread-safe.
  */
 final class WholeTraceFilter implements DropFilter {
     private static final Logger LOG = LoggerFactory.getLogger(WholeTraceFilter.class);
 
-    /** Their ids are in memory together, and a wrong clock can make all blocks neighbours. */
+    /**
+     * How many neighbouring blocks are compared at once. Their IDs are in memory together, and a
+     * wrong clock can make all blocks neighbours.
+     */
     private static final int NEIGHBOURS_AT_A_TIME = 64;
 
     private final DropFilter filter;

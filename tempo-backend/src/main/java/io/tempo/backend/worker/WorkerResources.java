@@ -12,12 +12,12 @@ import java.util.function.ToDoubleFunction;
 /**
  * The memory and the processors that a worker shares with the rest of its process.
  *
- * @param memory of all jobs together
+ * @param memory the memory account of all jobs together
  * @param maxJobBytes the most heap for one job
  * @param maxJobs at a time
- * @param othersLoad as {@link ExternalCpuLoad}, given the worker's threads
+ * @param othersLoad measures the CPU load outside the worker's threads; see {@link ExternalCpuLoad}
  * @param hasQueries whether a query runs in this process; a merge then waits longer
- * @param spareBytes as {@link MemoryPool#spareBytes}
+ * @param spareBytes see {@link MemoryPool#spareBytes}
  */
 public record WorkerResources(
         MemoryAccount memory,
@@ -28,13 +28,16 @@ public record WorkerResources(
         BooleanSupplier hasQueries,
         LongSupplier spareBytes) {
 
-    /** Enough for the index of a block of full size. With less, its rollups have fewer groups. */
+    /**
+     * The memory with which a job can index a full-size block. With less, its rollups have fewer
+     * groups.
+     */
     private static final long AMPLE_JOB_BYTES = 480 << 20;
 
     /** Below this, the buffers that no account counts are too large a part of a job. */
     private static final long LEAST_PARALLEL_JOB_BYTES = 192 << 20;
 
-    /** Those of this JVM. No job gets less than ample memory for the sake of another one. */
+    /** Returns this JVM's resources. Jobs run in parallel only if each gets ample memory. */
     public static WorkerResources of(MemoryPool pool, MemoryAccount memory, long maxJobBytes) {
         long jobBytes = Math.clamp(maxJobBytes, LEAST_PARALLEL_JOB_BYTES, AMPLE_JOB_BYTES);
         return new WorkerResources(

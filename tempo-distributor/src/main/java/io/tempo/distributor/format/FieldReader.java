@@ -23,7 +23,7 @@ abstract sealed class FieldReader permits ThriftFieldReader, ProtobufFieldReader
     private RequestException invalidValue;
 
     /**
-     * @param format its name in errors
+     * @param format the format's name in errors
      */
     FieldReader(String format) {
         this.format = format;

@@ -12,8 +12,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One trace as Jaeger's UI saves it: {@code spans}, which name their process by id, and {@code
- * processes}, in either order. Not thread-safe.
+ * Decodes one trace in the JSON that Jaeger's UI saves: {@code spans}, which refer to their process
+ * by ID, and {@code processes}, in either order. Not thread-safe.
  */
 final class JaegerJson {
 

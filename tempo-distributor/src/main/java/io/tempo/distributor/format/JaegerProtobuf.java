@@ -7,7 +7,10 @@ import io.tempo.core.server.RequestException;
 
 import java.util.concurrent.TimeUnit;
 
-/** Jaeger's protobuf messages ({@code model.proto} and {@code collector.proto} of jaeger-idl). */
+/**
+ * Decodes Jaeger's protobuf messages ({@code model.proto} and {@code collector.proto} of
+ * jaeger-idl).
+ */
 public enum JaegerProtobuf implements SpanDecoder {
 
     /** A {@code PostSpansRequest}, as gRPC carries it. */

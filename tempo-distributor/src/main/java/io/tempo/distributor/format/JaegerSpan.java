@@ -24,7 +24,7 @@ final class JaegerSpan {
     /** A reference to another span: {@code CHILD_OF} or {@code FOLLOWS_FROM}. */
     record Reference(ByteString traceId, ByteString spanId, boolean childOf) {}
 
-    /** Ids, name and times. The parent id is optional. */
+    /** The span's IDs, name and times. The parent ID is optional. */
     final Span.Builder span = Span.newBuilder();
 
     final Tags tags = new Tags();

@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.tempo.core.server.RequestException;
 
-/** Jaeger's Thrift messages ({@code jaeger.thrift} and {@code agent.thrift} of jaeger-idl). */
+/**
+ * Decodes Jaeger's Thrift messages ({@code jaeger.thrift} and {@code agent.thrift} of jaeger-idl).
+ */
 public enum JaegerThrift implements SpanDecoder {
 
     /** A bare {@code Batch} in the binary protocol, as it is posted over HTTP. */

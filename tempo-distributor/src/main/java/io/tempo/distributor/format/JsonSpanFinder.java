@@ -21,7 +21,7 @@ import java.util.Set;
  */
 final class JsonSpanFinder {
 
-    /** Takes an encoded OTLP request, which may have no spans. */
+    /** Receives an encoded OTLP request, which may have no spans. */
     @FunctionalInterface
     interface Output {
         void accept(byte[] request, Optional<SpanRejection> discarded)

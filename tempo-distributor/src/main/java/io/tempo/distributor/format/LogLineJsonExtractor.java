@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * The JSON that logging exporters write into an application's log: of each line, the part from the
- * start of a record on. Line breaks are kept, so that errors name the right line.
+ * Extracts the JSON that logging exporters write into an application's log, by removing each line's
+ * text before the record. Line breaks are kept, so that errors name the right line.
  */
 final class LogLineJsonExtractor extends InputStream {
 

@@ -27,10 +27,10 @@ public final class OtlpAssembler {
     @FunctionalInterface
     public interface Memory {
 
-        /** For input whose size is bounded by other means. */
+        /** No limit, for input whose size is bounded by other means. */
         Memory UNLIMITED = bytes -> {};
 
-        /** Takes more bytes, or refuses the request. */
+        /** Acquires more bytes, or refuses the request. */
         void acquire(long bytes) throws RequestException;
     }
 

@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
-/** Trace and span ids as OTLP has them: 16 and 8 bytes, big-endian. */
+/** Converts trace and span IDs to OTLP's form: 16 and 8 bytes, big-endian. */
 final class OtlpIds {
 
     static final int TRACE_BYTES = 16;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tags on their way to becoming OTLP attributes: ordered, one value per key, the last one wins. Not
- * thread-safe.
+ * Collects the tags of a Zipkin or Jaeger span that become OTLP attributes. They keep their order,
+ * and the last value of a key wins. Not thread-safe.
  */
 final class Tags {
 

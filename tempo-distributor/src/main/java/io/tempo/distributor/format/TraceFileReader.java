@@ -42,11 +42,11 @@ import java.util.zip.ZipException;
  */
 public final class TraceFileReader {
 
-    /** Takes the spans of a file, piece by piece. */
+    /** Receives the spans of a file in batches. */
     @FunctionalInterface
     public interface Output {
 
-        /** Takes the next piece, which has at least one span, valid or not. */
+        /** Receives the next batch, which has at least one span, valid or not. */
         void accept(SpanBatch spans) throws IOException, RequestException;
     }
 
@@ -74,7 +74,7 @@ public final class TraceFileReader {
     /**
      * Reads a file to its end.
      *
-     * @param maxBytes of the file, after decompression
+     * @param maxBytes the size limit of the file, after decompression
      * @param memory is charged for all conversions, and never released
      * @return warnings about parts that were skipped, such as an unfinished last line
      * @throws RequestException INVALID_ARGUMENT, with the place and the reason, if the file is
@@ -203,7 +203,8 @@ public final class TraceFileReader {
                                 + pieces
                                 + " of them");
             }
-            // Not allocated by the declared length: readNBytes grows with what it reads.
+            // readNBytes grows with what it reads, so a false length cannot cause a large
+            // allocation.
             byte[] resourceSpans = in.readNBytes(length);
             if (resourceSpans.length < length) {
                 unfinished(new OtlpException("malformed OTLP data: the file ends in a message"));

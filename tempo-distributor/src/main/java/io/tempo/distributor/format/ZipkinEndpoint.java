@@ -8,7 +8,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * An endpoint of Zipkin. Absent parts are "" and 0.
+ * A Zipkin endpoint: a service name with an address. Absent parts are "" and 0.
  *
  * @param ipv6 in the form of RFC 5952; an IPv4-mapped address as IPv4
  */
@@ -29,7 +29,9 @@ record ZipkinEndpoint(String serviceName, String ipv4, String ipv6, long port) {
         }
     }
 
-    /** An address in its canonical form; other text as it is. No name is looked up. */
+    /**
+     * Returns an IP address in its canonical form, and other text unchanged. It does no DNS lookup.
+     */
     static String address(String text) {
         if (text.indexOf(':') < 0) {
             return text;

@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A list of Zipkin spans in JSON (zipkin-api). A span that has fields of only one version is read
- * as that version, so a client that posts to the other version's path loses nothing.
+ * Decodes a list of Zipkin spans in JSON (zipkin-api). A span that has fields of only one version
+ * is read as that version, so a client that posts to the other version's path loses nothing.
  *
  * @param version1 whether other spans are of version 1, or of version 2
  * @param parseStringTags whether tags that look like numbers and booleans become such

@@ -4,7 +4,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.server.RequestException;
 
 /**
- * A {@code ListOfSpans} of Zipkin's version 2 ({@code zipkin.proto} of zipkin-api).
+ * Decodes a Zipkin v2 {@code ListOfSpans} in protobuf ({@code zipkin.proto} of zipkin-api).
  *
  * @param parseStringTags whether tags that look like numbers and booleans become such
  */

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 
 /**
- * A list of spans of Zipkin's version 1 in Thrift's binary protocol ({@code zipkinCore.thrift} of
+ * Decodes a list of Zipkin v1 spans in Thrift's binary protocol ({@code zipkinCore.thrift} of
  * zipkin-api).
  */
 public final class ZipkinThrift implements SpanDecoder {

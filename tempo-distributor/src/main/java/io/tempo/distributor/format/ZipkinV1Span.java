@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ZipkinV1Span {
 
-    /** The core annotations. */
+    /** Maps Zipkin's core annotations to span kinds. */
     private static final Map<String, SpanKind> KINDS =
             Map.of(
                     "cs", SpanKind.SPAN_KIND_CLIENT,
@@ -44,7 +44,7 @@ final class ZipkinV1Span {
         }
     }
 
-    /** Ids and name. */
+    /** The span's IDs and name. */
     final Span.Builder span = Span.newBuilder();
 
     final List<Annotation> annotations = new ArrayList<>();

@@ -45,7 +45,8 @@ final class ZstdFrameStream extends InputStream {
                 return false;
             }
             int length = prefix.length == Integer.BYTES ? ByteBuffer.wrap(prefix).getInt() : -1;
-            // Not allocated by the declared length: readNBytes grows with what it reads.
+            // readNBytes grows with what it reads, so a false length cannot cause a large
+            // allocation.
             byte[] bytes = file.readNBytes(Math.max(0, length));
             isCutOff = bytes.length != length;
             frame = ByteBuffer.wrap(bytes);

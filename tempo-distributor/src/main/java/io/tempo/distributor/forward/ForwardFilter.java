@@ -22,7 +22,7 @@ final class ForwardFilter {
     private final List<Predicate<OttlContext>> events;
 
     /**
-     * @param key of the configuration, for errors
+     * @param key the configuration key, for errors
      * @throws IOException naming a condition that is wrong or not supported
      */
     ForwardFilter(String key, ForwarderConfig.Conditions config) throws IOException {

@@ -7,7 +7,8 @@ import java.util.stream.Stream;
  * The outcome of forwarding a request.
  *
  * @param failed whether an endpoint did not accept it, or a part of it
- * @param rejectedSpans of the requests that were accepted, over all endpoints
+ * @param rejectedSpans the spans that endpoints rejected in accepted requests, summed over all
+ *     endpoints
  * @param problems the reasons for both
  */
 record ForwardResult(boolean failed, long rejectedSpans, List<String> problems) {

@@ -31,7 +31,7 @@ final class Forwarder implements AutoCloseable {
     private final List<OtlpExporter> exporters = new ArrayList<>();
 
     /**
-     * @param key of its configuration, for errors
+     * @param key the forwarder's configuration key, for errors
      * @throws IOException naming the key that is wrong
      */
     Forwarder(String key, ForwarderConfig config) throws IOException {
@@ -110,7 +110,7 @@ final class Forwarder implements AutoCloseable {
         }
     }
 
-    /** Does not wait for the connections to close, which takes seconds. */
+    /** Closes the connections without waiting, since that would take seconds. */
     @Override
     public void close() {
         Thread.startVirtualThread(connections::close);

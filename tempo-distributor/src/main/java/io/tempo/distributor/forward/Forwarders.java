@@ -64,7 +64,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
      * Forwarders that connect when they first send.
      *
      * @param namesOfTenant the forwarders that are on for a tenant now
-     * @param memoryBytes for all queued requests
+     * @param memoryBytes the memory for all queued requests
      * @throws IOException as {@link #check}
      */
     public Forwarders(

@@ -39,9 +39,9 @@ final class OtlpExporter {
     private final UnaryGrpcClient client;
 
     /**
-     * Makes no connection yet.
+     * Creates an exporter without connecting.
      *
-     * @param address as it is configured, for messages
+     * @param address the address as it is configured, for messages
      */
     OtlpExporter(
             String address, SessionProtocol protocol, Endpoint server, ClientFactory connections) {
@@ -76,7 +76,8 @@ final class OtlpExporter {
     }
 
     /**
-     * Empty if a retry cannot help, or if the server asks for a longer wait than a call may take.
+     * Returns the delay before a retry; empty if a retry cannot help, or if the server asks for a
+     * longer wait than a call may take.
      */
     private static Optional<Duration> retryDelay(Throwable failure) {
         if (!(failure instanceof ArmeriaStatusException status)) {

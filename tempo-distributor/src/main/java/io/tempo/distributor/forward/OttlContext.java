@@ -28,7 +28,7 @@ record OttlContext(Resource resource, InstrumentationScope scope, Span span, Spa
      * The value at a path.
      *
      * @param path with its context, as {@code span.status.code}
-     * @param key in brackets after the path; null if there is none
+     * @param key the key in brackets after the path; null if there is none
      * @return null if there is no such path
      */
     static Function<OttlContext, Object> path(String path, String key) {
@@ -77,7 +77,7 @@ record OttlContext(Resource resource, InstrumentationScope scope, Span span, Spa
         };
     }
 
-    /** Empty for an id of zeros. */
+    /** Formats an ID in hex; "" if it is all zeros. */
     private static String hex(ByteString id) {
         String hex = HexFormat.of().formatHex(id.toByteArray());
         return hex.chars().allMatch(digit -> digit == '0') ? "" : hex;

@@ -243,7 +243,7 @@ final class OttlParser {
         return value;
     }
 
-    /** Null if there is no such function. */
+    /** Parses a call of the named function; null if there is no such function. */
     private Value function(String name) {
         Value value =
                 switch (name) {
@@ -276,7 +276,7 @@ final class OttlParser {
         });
     }
 
-    /** Null if there is no such path. */
+    /** Parses the named path; null if there is no such path. */
     private Value path(String name) {
         String key = null;
         if (take("[")) {

@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** The bytes of one tenant by the values of its dimensions. Thread-safe. */
+/**
+ * Counts one tenant's ingested bytes by the values of its cost attribution dimensions. Thread-safe.
+ */
 final class TenantUsage {
 
     private static final String MISSING = "__missing__";
@@ -37,7 +39,7 @@ final class TenantUsage {
     /**
      * An attribute that gives a label its value.
      *
-     * @param key its number in {@link #keys}
+     * @param key the attribute's number in {@link #keys}
      * @param label an index of {@link #labels}
      */
     private record Dimension(int key, boolean ofResource, boolean ofSpan, int label) {}

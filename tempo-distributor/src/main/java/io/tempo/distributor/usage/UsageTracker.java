@@ -44,7 +44,7 @@ public final class UsageTracker implements SpanSink {
     /**
      * A tracker without series.
      *
-     * @param memory for the series of all tenants; further ones are counted as overflow
+     * @param memory the memory for all tenants' series; further series are counted as overflow
      */
     public UsageTracker(
             SpanSink sink,

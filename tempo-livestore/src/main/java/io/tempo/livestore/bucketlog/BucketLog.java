@@ -42,10 +42,16 @@ public final class BucketLog {
     /** Attempts of one write that may run at the same time. */
     private static final int MAX_RUNNING = 3;
 
-    /** In stall times: the longest wait for one write, however slow the store has been. */
+    /**
+     * The longest wait for one write, as a multiple of the stall time, however slow the store has
+     * been.
+     */
     private static final int MAX_WAIT = 5;
 
-    /** In stall times: longer than the store takes to give up a conditional write. */
+    /**
+     * The recovery time, as a multiple of the stall time. It is longer than the store takes to give
+     * up a conditional write.
+     */
     private static final int RECOVERY = 10;
 
     private final ObjectStore store;
@@ -99,9 +105,10 @@ public final class BucketLog {
     private record Held(TenantId tenant, long firstObject, long bytesBefore) {}
 
     /**
-     * A segment whose records are needed.
+     * A segment whose records must not be deleted yet.
      *
-     * @param bytes of the log from its first record on, which cannot be deleted yet
+     * @param bytes the size of the log from the segment's first record on, which cannot be deleted
+     *     yet
      */
     public record Hold(UUID segment, TenantId tenant, long bytes) {}
 
@@ -223,8 +230,8 @@ public final class BucketLog {
     }
 
     /**
-     * As {@link #sync}, for callers that hold up other work: it does not wait for the interval, and
-     * gives up later.
+     * Syncs like {@link #sync}, for callers that block other work: it does not wait for the
+     * interval, and gives up later.
      */
     public void syncNow() throws IOException {
         lock.lock();
@@ -249,8 +256,8 @@ public final class BucketLog {
     }
 
     /**
-     * As {@link #probe}, but also fails if the log was stalled a short while ago: a store that has
-     * just come back may not have done so for other instances yet.
+     * Probes the log like {@link #probe}, but also fails if it was stalled recently: a store that
+     * has just recovered may not have done so for other instances yet.
      */
     public void requireStable() throws IOException {
         lock.lock();
@@ -270,7 +277,7 @@ public final class BucketLog {
         syncUpTo(end, stallNanos());
     }
 
-    /** For work that no request waits for, and that must succeed on a slow store, too. */
+    /** Syncs with a long timeout, for background work that must also succeed on a slow store. */
     private void syncPatiently(long end) throws IOException {
         syncUpTo(end, RECOVERY * pacing.stall().toNanos());
     }

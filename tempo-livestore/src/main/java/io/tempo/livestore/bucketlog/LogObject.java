@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * One object of a log; the package documentation has the format.
+ * One object of the write-ahead log in the bucket; the package documentation has the format.
  *
  * @param floor the number of the first object that was still needed when this one was written
  */
@@ -60,7 +60,9 @@ record LogObject(long floor, List<LogRecord> records) {
         return out.putInt(checksum(out.array(), bytes)).array();
     }
 
-    /** As {@link #encode}, with the records wrapped in a compressed one. */
+    /**
+     * Encodes the object like {@link #encode}, with its records wrapped in one compressed record.
+     */
     byte[] compress() {
         byte[] plain = encode();
         int length = plain.length - HEADER_BYTES - Integer.BYTES;

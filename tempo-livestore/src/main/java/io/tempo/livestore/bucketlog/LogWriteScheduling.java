@@ -4,13 +4,13 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * When and where a {@link BucketLog} writes.
+ * Decides when a {@link BucketLog} writes, and on which threads.
  *
  * @param interval between the starts of two writes
  * @param stall the log is stalled when a write has not succeeded for this long, or for three times
  *     as long as recent writes took. After half of that time the write is hedged
  * @param writers runs the requests; a caller's own thread only in simulations
- * @param parallelDeletes of objects that are no longer needed
+ * @param parallelDeletes how many obsolete objects are deleted concurrently
  */
 public record LogWriteScheduling(
         Duration interval, Duration stall, Executor writers, int parallelDeletes) {

@@ -49,12 +49,12 @@ public final class SealedLog {
     /**
      * A log that was taken over, and still has objects with records.
      *
-     * @param result its {@code recovered.json}
+     * @param result the log's {@code recovered.json}
      * @param records the keys of these objects
      */
     public record Recovered(ObjectInfo result, List<String> records) {}
 
-    /** Where a record is in a downloaded object. */
+    /** The position of a record in a downloaded object. */
     public record Place(Path file, int offset, int length) {
 
         /** Reads the record. */

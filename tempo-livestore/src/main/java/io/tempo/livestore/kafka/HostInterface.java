@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * A network interface of this machine that is up.
  *
  * @param index lower for older interfaces
- * @param defaultRouteMetric of its best default route, or {@link #NO_DEFAULT_ROUTE}
+ * @param defaultRouteMetric the metric of its best default route, or {@link #NO_DEFAULT_ROUTE}
  */
 record HostInterface(String name, int index, List<InetAddress> addresses, long defaultRouteMetric) {
 
@@ -49,7 +49,10 @@ record HostInterface(String name, int index, List<InetAddress> addresses, long d
                     .map(InetAddressPredicates::ofCidr)
                     .toList();
 
-    /** In the JDK's order, and then aliases such as eth0:1; none if they cannot be listed. */
+    /**
+     * Lists the interfaces in the JDK's order, followed by aliases such as eth0:1; none if they
+     * cannot be listed.
+     */
     static List<HostInterface> all() {
         Map<String, Long> metrics = defaultRoutes(table("route"), table("ipv6_route"));
         List<HostInterface> all = new ArrayList<>();
@@ -85,7 +88,7 @@ record HostInterface(String name, int index, List<InetAddress> addresses, long d
      * The lowest metric of each interface with a default route.
      *
      * @param ipv4 the lines of Linux's {@code /proc/net/route}
-     * @param ipv6 those of {@code /proc/net/ipv6_route}
+     * @param ipv6 the lines of {@code /proc/net/ipv6_route}
      */
     static Map<String, Long> defaultRoutes(List<String> ipv4, List<String> ipv6) {
         Map<String, Long> metrics = new HashMap<>();
@@ -107,7 +110,7 @@ record HostInterface(String name, int index, List<InetAddress> addresses, long d
         return metrics;
     }
 
-    /** Its first address that other machines could use. */
+    /** Returns the interface's first address that other machines could use. */
     Optional<InetAddress> address(boolean inet6) {
         return addresses.stream()
                 .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())

@@ -21,7 +21,7 @@ final class DiskWalFile implements WalFile {
     private final Path path;
     private boolean closed;
 
-    /** Null while the file is not open. */
+    /** The open file; null while it is closed. */
     private RandomAccessFile file;
 
     /** Whether {@link #file} has a permit to stay open. */

@@ -14,9 +14,9 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * How a metrics-generator reads the span log.
+ * The settings of the Kafka consumer with which a metrics-generator reads spans.
  *
- * @param instance its name in the group
+ * @param instance the instance's name in the consumer group
  * @param group the consumer group
  * @param otlp whether record values are OTLP instead of Tempo's format
  * @param leaveOnClose whether its partitions are reassigned as soon as it stops, or only after the

@@ -92,7 +92,7 @@ public final class GeneratorKafkaConsumer implements AutoCloseable {
         /** The position that Kafka no longer had, which is later than the commit. */
         OptionalLong lostOffset = OptionalLong.empty();
 
-        /** From there on, Kafka has replaced the records that were read. */
+        /** The offset from which Kafka has replaced records that were already read. */
         Optional<OffsetAndMetadata> divergence = Optional.empty();
 
         Optional<DuplicateRecordDetector> repeats = Optional.empty();

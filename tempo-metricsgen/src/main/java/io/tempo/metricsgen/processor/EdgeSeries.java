@@ -101,7 +101,7 @@ final class EdgeSeries {
         int client;
         int server;
 
-        /** 0 for plain requests. */
+        /** The label value of the connection type; 0 for plain requests. */
         int connectionType;
 
         /** Text {@code client} or {@code server} if that side was not instrumented, else 0. */
@@ -119,7 +119,7 @@ final class EdgeSeries {
         double clientSeconds;
         double serverSeconds;
 
-        /** 0 if it is not known. */
+        /** The latency of the messaging system; 0 if it is unknown. */
         double messagingSeconds;
 
         double multiplier;

@@ -26,7 +26,7 @@ final class EdgeStore {
         SERVER,
         /** A client whose edge is known; another server may still come. */
         MATCHED_CLIENT,
-        /** A filter has left this half out; the other is left out, too. */
+        /** A filter has dropped this half, so the other half is dropped too. */
         FILTERED
     }
 
@@ -62,7 +62,10 @@ final class EdgeStore {
     /** Text of the service's name. */
     int[] service = new int[INITIAL];
 
-    /** Text of the name that a peer attribute gives the other side; 0 if there is none. */
+    /**
+     * For each entry, the symbol of the name that a peer attribute gives the other side; 0 if there
+     * is none.
+     */
     int[] peer = new int[INITIAL];
 
     boolean[] failed = new boolean[INITIAL];
@@ -76,7 +79,7 @@ final class EdgeStore {
     /** End of a client's span, or start of a server's; unix nanoseconds. */
     long[] handoverNanos = new long[INITIAL];
 
-    /** Texts of the dimensions' values; 0 if there is none. */
+    /** For each entry, the symbols of its dimensions' values; 0 if there is none. */
     int[][] dimensions = new int[INITIAL][];
 
     /**
@@ -163,7 +166,7 @@ final class EdgeStore {
         return (char) Math.max(1, hash(~spanId[entry], traceIdLow[entry]) >>> 16);
     }
 
-    /** This store, or a smaller one in its place if most of its memory is unused. */
+    /** Returns this store, or a smaller replacement if most of its memory is unused. */
     EdgeStore shrunk() {
         if (size >= next.length / 8 || next.length <= 8 * INITIAL || evicted != null) {
             return this;

@@ -50,7 +50,7 @@ final class HostInfoProcessor {
         }
     }
 
-    /** Ends its series. */
+    /** Removes the processor's series. */
     void close() {
         registry.end(group);
     }

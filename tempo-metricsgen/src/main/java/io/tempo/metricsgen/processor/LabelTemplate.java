@@ -79,7 +79,7 @@ final class LabelTemplate {
         return pairs;
     }
 
-    /** How much of the array that {@link #pairs} gave last is in use. */
+    /** Returns the used length of the array that {@link #pairs} last returned. */
     int length() {
         return length;
     }

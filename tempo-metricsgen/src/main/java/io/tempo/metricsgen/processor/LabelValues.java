@@ -26,7 +26,7 @@ final class LabelValues {
         no = registry.constant("false");
     }
 
-    /** Text of an attribute; 0 if there is none. */
+    /** Returns the symbol of an attribute's value; 0 if there is none. */
     int of(AttributePositions attributes, int key) {
         return attributes.has(key) ? of(attributes.get(key)) : 0;
     }
@@ -41,13 +41,16 @@ final class LabelValues {
                 && (value.type() != ValueType.STRING || value.length() > 0);
     }
 
-    /** Text of an attribute of the resource, or else of the span; 0 if there is none. */
+    /**
+     * Returns the symbol of a resource attribute's value, or else of the span's; 0 if there is
+     * none.
+     */
     int ofResourceOrSpan(SpanFieldReader span, int key) {
         int value = of(span.resourceAttributes, key);
         return value != 0 ? value : of(span.attributes, key);
     }
 
-    /** Text of a value; 0 if there is none. */
+    /** Returns the symbol of a value; 0 if there is none. */
     int of(AttributeValue value) {
         return switch (value.type()) {
             case ValueType.NIL -> 0;

@@ -244,7 +244,8 @@ final class ServiceGraphProcessor {
         if (other < 0 || isSameSide(store.half[other], client)) {
             int entry = store(span, client, key);
             if (store.takeEvicted(entry)) {
-                // Its other half is gone, so it would only take the place of a span that can match.
+                // The entry's other half is gone, so it would only displace a span that can still
+                // match.
                 giveUp(entry, true);
                 store.remove(entry);
             } else {

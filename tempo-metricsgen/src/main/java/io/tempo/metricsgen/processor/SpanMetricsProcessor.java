@@ -213,7 +213,7 @@ final class SpanMetricsProcessor {
         }
     }
 
-    /** Text of the joined values; 0 if there are none. */
+    /** Returns the symbol of the joined values; 0 if there are none. */
     private int joined(Mapping mapping, SpanFieldReader span) {
         values.beginJoin();
         boolean any = false;
@@ -249,7 +249,7 @@ final class SpanMetricsProcessor {
         }
     }
 
-    /** Ends its series. */
+    /** Removes the processor's series. */
     void close() {
         registry.end(group);
         if (patterns != null) {

@@ -29,7 +29,7 @@ final class SpanMultiplier {
     private double ofText;
 
     /**
-     * @param key of the attribute with the probability; "" for none
+     * @param key the attribute that holds the sampling probability; "" for none
      */
     SpanMultiplier(boolean traceState, String key, AttributeKeys keys) {
         this.traceState = traceState;

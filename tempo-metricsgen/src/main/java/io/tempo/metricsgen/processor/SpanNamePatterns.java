@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives one name to spans whose names differ only in a part that varies: {@code GET /orders/17} is
- * {@code GET /orders/<_>}. A part varies if it looks like an id, or if there have been more than
- * {@link #MAX_VALUES} others in its place.
+ * Gives one name to spans whose names differ only in a variable part: {@code GET /orders/17}
+ * becomes {@code GET /orders/<_>}. A part is variable if it looks like an ID, or if more than
+ * {@link #MAX_VALUES} other values have occurred in its position.
  *
  * <p>Cost per span: an array lookup, unless the name is new.
  */
@@ -39,7 +39,8 @@ final class SpanNamePatterns {
     private static final int FEWEST_PARTS = 3;
 
     /**
-     * In longer names only ids vary, as the cost of learning grows with the square of the parts.
+     * In names with more parts, only IDs count as variable, since the cost of learning grows with
+     * the square of the parts.
      */
     private static final int MOST_PARTS = 64;
 

@@ -39,7 +39,7 @@ final class TargetInfo {
     private final int jobName;
     private final int instanceName;
 
-    /** Texts for the resource; 0 if there is none. */
+    /** The symbols of the current resource's labels; 0 if a label is absent. */
     private int job;
 
     private int instance;
@@ -102,7 +102,7 @@ final class TargetInfo {
         return job;
     }
 
-    /** Id of the service's instance; 0 if there is none, or it is not wanted. */
+    /** Returns the symbol of the service's instance ID; 0 if there is none, or it is not wanted. */
     int instance() {
         return instance;
     }
@@ -181,7 +181,7 @@ final class TargetInfo {
         length += 2;
     }
 
-    /** Ends its series. */
+    /** Removes the metric's series. */
     void close() {
         registry.end(group);
     }

@@ -57,7 +57,8 @@ public final class TenantProcessors implements AutoCloseable {
         long earliest = (now - slack.toMillis()) * 1_000_000;
         long latest = (now + slack.toMillis()) * 1_000_000;
         received += batch.spanCount();
-        // Not a field: it refers to the request, which would stay in memory for every tenant.
+        // Not kept in a field: the reader refers to the request, which would then stay in memory
+        // for every tenant.
         SpanFieldReader span = new SpanFieldReader(keys);
         span.begin(batch);
         for (int s = 0; s < batch.spanCount(); s++) {

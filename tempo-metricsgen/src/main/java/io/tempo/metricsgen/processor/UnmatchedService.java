@@ -3,7 +3,8 @@ package io.tempo.metricsgen.processor;
 import io.tempo.core.model.TraceId;
 
 /**
- * Spans of a service that found no other half of their edge.
+ * The count of one service's spans for which the service graph found no matching client or server
+ * span.
  *
  * @param client whether they are spans of clients and producers
  * @param example the trace of the last one

@@ -74,10 +74,10 @@ public final class HistogramColumn extends MetricColumn {
     /**
      * Observes a value.
      *
-     * @param set that {@link SeriesGroup#series} gave
+     * @param set the label set's number, from {@link SeriesGroup#series}
      * @param value not negative
-     * @param times how often; more than 0
-     * @param traceIdHigh of the trace in which it was observed
+     * @param times how often the value was observed; more than 0
+     * @param traceIdHigh the high half of the ID of the trace in which it was observed
      * @param now unix milliseconds; never goes back
      */
     public void observe(

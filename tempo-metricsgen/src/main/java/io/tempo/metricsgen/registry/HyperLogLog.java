@@ -12,7 +12,7 @@ final class HyperLogLog {
     private static final int REGISTERS = 1 << PRECISION;
     private static final double ALPHA = 0.7213 / (1 + 1.079 / REGISTERS);
 
-    /** Null while nothing has been added. */
+    /** The registers; null while nothing has been added. */
     private byte[] registers;
 
     /**

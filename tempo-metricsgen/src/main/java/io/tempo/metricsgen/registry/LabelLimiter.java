@@ -22,7 +22,7 @@ final class LabelLimiter {
     /** Distinct pairs of name and value that have series. */
     private HashIndex known = new HashIndex(0);
 
-    /** By the number of a label's name. */
+    /** The state of each label, by the symbol of its name. */
     private final Map<Integer, OfLabel> labels = new HashMap<>();
 
     private int[] limited;

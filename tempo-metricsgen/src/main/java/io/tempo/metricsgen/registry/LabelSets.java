@@ -5,8 +5,8 @@ import io.tempo.core.model.SeededHash;
 import java.util.Arrays;
 
 /**
- * Distinct sets of labels, numbered from 0 on without gaps. A set is pairs of numbers of texts,
- * name and value, in the order of a series. A lookup costs a hash over its values and mostly one
+ * Numbers distinct label sets consecutively from 0. A set consists of pairs of symbols, name and
+ * value, in the order of a series. A lookup costs a hash over its values, and usually one
  * comparison.
  */
 final class LabelSets {
@@ -16,7 +16,7 @@ final class LabelSets {
     /** All sets, one after another. */
     private int[] pairs = new int[32];
 
-    /** Where each set begins in {@link #pairs}, and one more. */
+    /** The start of each set in {@link #pairs}, followed by the end of the last. */
     private int[] starts = new int[4];
 
     private int count;

@@ -73,7 +73,7 @@ public final class SeriesGroup {
      *
      * @param pairs numbers of texts in {@link SeriesRegistry#texts}: name, value, name, value, …,
      *     sorted by name, without empty values
-     * @param length how much of the array they take
+     * @param length the used length of {@code pairs}
      * @return {@link #INVALID} if a new value is not UTF-8
      */
     public int series(int[] pairs, int length) {

@@ -110,7 +110,7 @@ public final class SeriesRegistry implements AutoCloseable {
     private long memoryLimited;
 
     /**
-     * @param memory for the series of all tenants
+     * @param memory the memory for all tenants' series
      * @param nowMillis unix milliseconds
      */
     public SeriesRegistry(RegistrySettings settings, MemoryAccount memory, long nowMillis) {
@@ -286,7 +286,7 @@ public final class SeriesRegistry implements AutoCloseable {
     // ---- groups ----
 
     /**
-     * Makes a group of metrics.
+     * Creates a group of metrics that share their label sets.
      *
      * @param labelsLimited whether the number of values of its labels is limited
      */
@@ -354,8 +354,8 @@ public final class SeriesRegistry implements AutoCloseable {
     }
 
     /**
-     * Takes memory for the state of a processor, such as waiting spans. It is not subject to the
-     * share for series, so that too many series do not also break the edges that exist.
+     * Reserves memory for the state of a processor, such as waiting spans. It is not subject to the
+     * share for series, so that too many series do not also break the existing edges.
      *
      * @return false if the budget is used up
      */
@@ -490,7 +490,7 @@ public final class SeriesRegistry implements AutoCloseable {
         }
     }
 
-    /** Unix milliseconds. */
+    /** Returns the registry's current time, in Unix milliseconds. */
     public long nowMillis() {
         return nowMillis;
     }
@@ -716,9 +716,9 @@ public final class SeriesRegistry implements AutoCloseable {
     }
 
     /**
-     * Values of a label.
+     * The cardinality counts of one label.
      *
-     * @param limited how many times one was replaced
+     * @param limited how many times a value was replaced by the overflow value
      * @param wanted the estimated number of distinct values without a limit
      */
     public record LabelCounts(long limited, long wanted) {}

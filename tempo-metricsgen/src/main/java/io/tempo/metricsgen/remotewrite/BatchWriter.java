@@ -22,14 +22,14 @@ final class BatchWriter implements SampleSink {
     private final RequestFormat format;
     private final int mostSamples;
 
-    /** Null if series are sent as they are. */
+    /** Applies the relabelling rules; null if there are none. */
     private final RelabelledSeries relabelled;
 
     private final Supplier<String> traceIdLabel;
     private final QueueSender delivery;
     private long timeMillis;
 
-    /** Null between collections, to free its memory. */
+    /** The request that is being filled; null between collections, to free its memory. */
     private WriteRequest request;
 
     /**
@@ -89,7 +89,7 @@ final class BatchWriter implements SampleSink {
         }
     }
 
-    /** Null if the series is not sent. */
+    /** Returns a series' labels after relabelling; null if the series is dropped. */
     private Labels relabelled(Labels labels) {
         return relabelled == null ? labels : relabelled.of(labels);
     }

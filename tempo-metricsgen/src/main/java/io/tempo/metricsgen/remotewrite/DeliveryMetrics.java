@@ -30,7 +30,7 @@ final class DeliveryMetrics {
 
     private volatile double highestSent;
 
-    /** A counter for each kind. */
+    /** The counters for samples, histograms and exemplars. */
     private record Counts(Counter samples, Counter histograms, Counter exemplars) {
 
         void add(SampleCounts counts) {

@@ -32,7 +32,7 @@ final class DiskQueue {
     private final QueueSpace space;
     private final BiConsumer<SampleCounts, String> dropped;
 
-    /** Oldest first. All but the last have pending requests. */
+    /** The queue's files, oldest first. All but the last have pending requests. */
     private final Deque<QueueSegment> segments = new ArrayDeque<>();
 
     private long nextNumber;

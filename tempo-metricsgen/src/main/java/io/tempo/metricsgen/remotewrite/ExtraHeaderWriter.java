@@ -23,7 +23,7 @@ import java.util.List;
  */
 final class ExtraHeaderWriter {
 
-    /** More than servers accept in one header. */
+    /** The size limit of a header's file, which exceeds what servers accept in one header. */
     private static final int MAX_FILE_BYTES = 64 << 10;
 
     private final String key;

@@ -4,7 +4,7 @@ import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.NativeHistogramSpans;
 
-/** The message {@code Histogram}, which both versions of remote write have. */
+/** Encodes the message {@code Histogram}, which both versions of remote write have. */
 final class HistogramMessage {
 
     private static final int COUNT = 1;

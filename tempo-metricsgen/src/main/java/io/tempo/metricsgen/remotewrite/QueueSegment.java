@@ -40,7 +40,7 @@ final class QueueSegment {
     private int waitingRequests;
     private SampleCounts waiting = SampleCounts.NONE;
 
-    /** A file that does not exist yet: it is made with its first record. */
+    /** Creates a segment, whose file is created with its first record. */
     QueueSegment(Path directory, long number) {
         this.number = number;
         this.path = directory.resolve("%016d%s".formatted(number, SUFFIX));
@@ -197,7 +197,7 @@ final class QueueSegment {
         return number;
     }
 
-    /** Where the last whole record ends. */
+    /** Returns the offset at which the last complete record ends. */
     long end() {
         return end;
     }

@@ -32,10 +32,13 @@ final class QueueSender {
 
     private static final Logger log = LoggerFactory.getLogger(QueueSender.class);
 
-    /** One request is in flight for this many queued requests. */
+    /** One more request may be in flight for each of this many queued requests. */
     private static final int WAITING_PER_REQUEST = 8;
 
-    /** An attempt may fail because a connection was idle for too long. */
+    /**
+     * The number of failures that count as normal, since a connection may have been idle for too
+     * long.
+     */
     private static final int ORDINARY_FAILURES = 2;
 
     private final TenantId tenant;
@@ -50,7 +53,7 @@ final class QueueSender {
     /** Why the last request failed; "" if it succeeded. */
     private volatile String problem = "";
 
-    /** Guarded by this. */
+    /** Whether the sending thread is running. Guarded by this. */
     private boolean running;
 
     /** Set when sending has stopped; further requests stay in the queue. */
@@ -198,7 +201,7 @@ final class QueueSender {
         }
     }
 
-    /** Empty if the request is not in the queue any more. */
+    /** Sends a request once; empty if it is no longer in the queue. */
     private Optional<WriteOutcome> attempt(QueuedRequest request) {
         // The body is in memory only while the request is in flight, and few are.
         receiver.requests().acquireUninterruptibly();
@@ -261,7 +264,7 @@ final class QueueSender {
     /**
      * Waits until no request is in flight.
      *
-     * @param deadline in {@link System#nanoTime}
+     * @param deadline a value of {@link System#nanoTime}
      * @return false if the deadline passed
      */
     synchronized boolean awaitEnd(long deadline) throws InterruptedException {

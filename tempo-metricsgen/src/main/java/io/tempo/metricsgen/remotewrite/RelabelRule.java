@@ -73,7 +73,7 @@ final class RelabelRule {
     /**
      * Reads a rule.
      *
-     * @param key of the rule, for errors
+     * @param key the rule's configuration key, for errors
      * @throws IOException naming the key that is missing or wrong
      */
     static RelabelRule of(String key, RemoteWriteConfig.Relabel config) throws IOException {
@@ -102,7 +102,7 @@ final class RelabelRule {
     /**
      * Applies the rule.
      *
-     * @param labels of a series, {@code __name__} included; changed in place
+     * @param labels a series' labels, including {@code __name__}; modified in place
      * @return false if the series is left out
      */
     boolean apply(SortedMap<String, String> labels) {

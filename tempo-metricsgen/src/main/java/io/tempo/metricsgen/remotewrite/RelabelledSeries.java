@@ -6,7 +6,7 @@ import io.tempo.metricsgen.series.SymbolTable;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Labels of series after a receiver's rules. Not thread-safe. */
+/** Applies a remote write receiver's relabelling rules to the labels of series. Not thread-safe. */
 final class RelabelledSeries {
 
     private final List<RelabelRule> rules;

@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.remotewrite;
 
 /**
- * The messages of Prometheus' remote write. Queues on disk have the ordinal.
+ * The versions of Prometheus' remote write protocol. Queues on disk store the ordinal.
  *
  * @see <a href="https://prometheus.io/docs/specs/prw/remote_write_spec/">remote write 1.0</a>
  * @see <a href="https://prometheus.io/docs/specs/prw/remote_write_spec_2_0/">remote write 2.0</a>

@@ -37,13 +37,13 @@ final class SigV4Signer implements RequestAuthenticator {
     private final RemoteWriteConfig.SigV4 config;
     private final AwsV4HttpSigner signer = AwsV4HttpSigner.create();
 
-    /** Null before the first request. */
+    /** The region and credentials; null before the first request. */
     private Identity identity;
 
     private record Identity(Region region, AwsCredentialsProvider credentials) {}
 
     /**
-     * @param key of the block {@code sigv4}, for errors
+     * @param key the configuration key of the block {@code sigv4}, for errors
      * @throws IOException naming the key that cannot be used
      */
     SigV4Signer(String key, RemoteWriteConfig.SigV4 config) throws IOException {

@@ -79,9 +79,9 @@ final class WriteEndpoint implements AutoCloseable {
     }
 
     /**
-     * Makes no connection yet.
+     * Creates an endpoint without connecting.
      *
-     * @param position in the list of receivers, from 0
+     * @param position its index in the list of receivers, from 0
      * @param addTenant whether the tenant is named in a header
      * @param tenantHeaders from the tenant's limits; read for each request
      * @throws IOException naming the invalid key
@@ -272,7 +272,7 @@ final class WriteEndpoint implements AutoCloseable {
         return name;
     }
 
-    /** Without a user and password. */
+    /** Returns the URL without user and password. */
     String url() {
         return url.toString();
     }

@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A request that is being filled with series. All of them have their labels in the same table of
- * texts. Not thread-safe.
+ * Builds one remote write request from series. All their labels must come from the same symbol
+ * table. Not thread-safe.
  */
 abstract sealed class WriteRequest permits WriteRequestV1, WriteRequestV2 {
 

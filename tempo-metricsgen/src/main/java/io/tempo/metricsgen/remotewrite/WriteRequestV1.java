@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * {@code prometheus.WriteRequest}. Each series has the texts of its labels. Metric types and help
- * texts are not part of the protocol.
+ * Encodes a {@code prometheus.WriteRequest} of remote write 1.0. Each series has the strings of its
+ * labels. Metric types and help texts are not part of the protocol.
  */
 final class WriteRequestV1 extends WriteRequest {
 

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code io.prometheus.write.v2.Request}. Each string is stored once, and series refer to it by its
- * index.
+ * Encodes an {@code io.prometheus.write.v2.Request} of remote write 2.0. Each string is stored
+ * once, and series refer to it by its index.
  */
 final class WriteRequestV2 extends WriteRequest {
 

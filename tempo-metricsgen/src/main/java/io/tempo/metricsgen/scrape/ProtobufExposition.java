@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Series as messages {@code io.prometheus.client.MetricFamily}, each after its length. A histogram
+ * Writes series as length-prefixed {@code io.prometheus.client.MetricFamily} messages. A histogram
  * is one message with all its buckets, classic and native. Not thread-safe.
  *
  * @see <a
@@ -40,7 +40,7 @@ final class ProtobufExposition implements SampleSink {
     private static final int NAME = 1;
     private static final int VALUE = 2;
 
-    /** Of a counter and of a gauge. */
+    /** The field number of the value in a counter and in a gauge. */
     private static final int NUMBER = 1;
 
     private static final int COUNTER_EXEMPLAR = 2;
@@ -145,7 +145,7 @@ final class ProtobufExposition implements SampleSink {
         return metric;
     }
 
-    /** A part of a classic histogram; the first one is the sum. */
+    /** Writes one part of a classic histogram; the first part is the sum. */
     private void classic(Labels labels, double value, SeriesExemplar exemplar) {
         String part = value(labels, "__name__").substring(family.length());
         switch (part) {

@@ -24,7 +24,7 @@ public record Labels(SymbolTable texts, int[] pairs) {
         return pairs[2 * label + 1];
     }
 
-    /** As PromQL writes it, for logs and tests: {@code {__name__="up", job="x"}}. */
+    /** Formats the labels as in PromQL, for logs and tests: {@code {__name__="up", job="x"}}. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder("{");

@@ -13,7 +13,7 @@ public final class LegacyPrometheusNames {
         return replace(name, false);
     }
 
-    /** As {@link #label}, but colons stay. */
+    /** Sanitizes a metric name like {@link #label}, but keeps colons. */
     public static String metric(String name) {
         return replace(name, true);
     }

@@ -20,12 +20,12 @@ public interface SampleSink {
     /**
      * Starts the samples of one timestamp.
      *
-     * @param timeMillis of all samples until {@link #end}, since the epoch
+     * @param timeMillis the timestamp of all samples until {@link #end}, in Unix milliseconds
      */
     void begin(long timeMillis);
 
     /**
-     * All series until the next family belong to this one.
+     * Begins a metric family, to which all series belong until the next one.
      *
      * @param name that of its series; for a classic histogram, theirs without {@code _bucket},
      *     {@code _sum} and {@code _count}
@@ -34,16 +34,16 @@ public interface SampleSink {
     void family(String name, MetricType type, String help);
 
     /**
-     * One value of a series.
+     * Receives one sample of a series.
      *
      * @param exemplar null if there is no new one since the last collection
      */
     void sample(Labels labels, double value, SeriesExemplar exemplar);
 
     /**
-     * One native histogram.
+     * Receives one native histogram.
      *
-     * @param exemplars those that are new since the last collection
+     * @param exemplars the exemplars that are new since the last collection
      */
     void histogram(Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars);
 

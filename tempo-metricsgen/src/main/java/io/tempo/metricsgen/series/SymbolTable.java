@@ -23,7 +23,7 @@ public final class SymbolTable {
     private int used;
     private int[] offsets = new int[64];
 
-    /** -1 for a number without a text. */
+    /** The length of each text; -1 for an unused number. */
     private int[] lengths = new int[64];
 
     private int size;
@@ -35,7 +35,7 @@ public final class SymbolTable {
 
     private int generation;
 
-    /** A table that has the empty text. */
+    /** Creates a table that contains only the empty text. */
     public SymbolTable() {
         intern(bytes, 0, 0);
     }
@@ -46,7 +46,7 @@ public final class SymbolTable {
     }
 
     /**
-     * Likewise; -1 if the text is new and there is no room for it.
+     * Interns a text, and returns its number; -1 if it is new and there is no room for it.
      *
      * @param mayGrow is asked with the heap bytes that the table would grow by
      */
@@ -80,7 +80,7 @@ public final class SymbolTable {
         return size;
     }
 
-    /** Bytes of a text. */
+    /** Returns a text's length in bytes. */
     public int length(int number) {
         return lengths[number];
     }
@@ -88,7 +88,7 @@ public final class SymbolTable {
     /**
      * Copies a text.
      *
-     * @return where it ends in {@code target}
+     * @return the offset in {@code target} after the text
      */
     public int copy(int number, byte[] target, int at) {
         int length = lengths[number];
@@ -115,7 +115,7 @@ public final class SymbolTable {
     /**
      * Removes all other texts, and frees their memory. The empty text stays.
      *
-     * @param numbers of texts that are still used
+     * @param numbers the numbers of the texts that are still in use
      */
     public void keepOnly(BitSet numbers) {
         byte[] kept = new byte[Math.max(1024, keptBytes(numbers))];
@@ -166,7 +166,7 @@ public final class SymbolTable {
         return lengths[number] == length && ByteRanges.equal(bytes, from, source, offset, length);
     }
 
-    /** What {@link #add} adds to {@link #memoryBytes}. */
+    /** Returns by how much {@link #add} would increase {@link #memoryBytes}. */
     private long growth(int length) {
         long needed = (long) used + length;
         int texts = size - freeCount + 1;

@@ -34,7 +34,7 @@ final class CopiedFragmentSource implements FragmentReader {
     private int heldBytes;
 
     /**
-     * A block of one job.
+     * Creates the source for one block of a job.
      *
      * @param spareBytes for the copy files of all blocks of the job. A few scattered traces can
      *     touch all copy files of many blocks; those beyond this limit are read from the blocks

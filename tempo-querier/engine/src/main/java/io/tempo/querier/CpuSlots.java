@@ -24,7 +24,10 @@ final class CpuSlots {
             Comparator.<Waiter>comparingLong(waiter -> waiter.query.rank())
                     .thenComparingLong(Waiter::job);
 
-    /** By rank alone, a query that has run for a minute would be ahead of every new one. */
+    /**
+     * Serves short queries first. By rank alone, a query that has run for a minute would be ahead
+     * of every new one.
+     */
     private static final Comparator<Waiter> SHORT_FIRST =
             Comparator.<Waiter, Boolean>comparing(waiter -> !waiter.query.isShort())
                     .thenComparing(ORDER);

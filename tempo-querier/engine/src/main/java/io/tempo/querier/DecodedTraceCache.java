@@ -37,7 +37,7 @@ final class DecodedTraceCache {
      * The range of the start times of some spans.
      *
      * @param first unix nanoseconds, unsigned
-     * @param last likewise, inclusive
+     * @param last the latest start, inclusive
      */
     record Starts(long first, long last) {}
 

@@ -54,7 +54,7 @@ public final class JobResources implements JobControl, ReadThrottle, AutoCloseab
     }
 
     /**
-     * Says that the job has lost its memory before; see {@link MemoryReservation#markRestarted}.
+     * Records that the job has lost its memory before; see {@link MemoryReservation#markRestarted}.
      */
     void markRestarted() {
         memory.markRestarted();
@@ -74,7 +74,7 @@ public final class JobResources implements JobControl, ReadThrottle, AutoCloseab
         proceed();
     }
 
-    /** What was fetched so far stays reserved until the job ends. */
+    /** Keeps the memory of the data fetched so far reserved until the job ends. */
     void keepFetched() {
         keptBytes += fetchedBytes;
         fetchedBytes = 0;

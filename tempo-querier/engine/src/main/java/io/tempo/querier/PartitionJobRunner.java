@@ -36,7 +36,10 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Does jobs on the partitions of the span log that this process has. Thread-safe. */
+/**
+ * Runs query jobs on the recent data of the Kafka partitions that this live-store consumes.
+ * Thread-safe.
+ */
 public final class PartitionJobRunner {
 
     /** About what a span takes in a block. */
@@ -53,12 +56,12 @@ public final class PartitionJobRunner {
     private final Counter lagged;
 
     /**
-     * A reader of partitions.
+     * Creates a runner.
      *
-     * @param processors how many jobs are done at a time
+     * @param processors how many jobs run at a time
      * @param failOnHighLag whether an answer says so if it may lack spans that have been
      *     acknowledged and not read yet
-     * @param scheduler of all jobs of the process
+     * @param scheduler the scheduler that all jobs of the process share
      */
     public PartitionJobRunner(
             RecentPartitions recent,
@@ -76,16 +79,16 @@ public final class PartitionJobRunner {
     }
 
     /**
-     * What came of a job.
+     * The result of a job, with the live-store's lag.
      *
      * @param result says what may be missing if the live-store is too far behind
-     * @param lag how far it is behind, if that matters for the answer; zero otherwise
+     * @param lag the live-store's lag, if that matters for the result; zero otherwise
      * @param older blocks in the result that are too old for the job to have named them as stored
      */
     public record Outcome(JobResult result, Duration lag, List<UUID> older) {}
 
     /**
-     * Does a job; as {@link io.tempo.querier.job.JobRunner#run}.
+     * Runs a job; see {@link io.tempo.querier.job.JobRunner#run}.
      *
      * @throws NotOwnedException if a partition is not one of this process'
      * @throws JobTooLargeException if its partitions have too much data to share it

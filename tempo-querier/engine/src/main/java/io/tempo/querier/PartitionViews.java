@@ -83,7 +83,7 @@ final class PartitionViews implements AutoCloseable {
         return isCutOff;
     }
 
-    /** As {@link RecentView#missing}. */
+    /** Combines {@link RecentView#missing} of all views. */
     List<String> missing() {
         return views.stream().flatMap(view -> view.missing().stream()).toList();
     }
@@ -98,7 +98,7 @@ final class PartitionViews implements AutoCloseable {
         return newestFirst(views.stream().map(RecentView::parts));
     }
 
-    /** As {@link RecentView#since}. */
+    /** Combines {@link RecentView#since} of all views. */
     RecentView.Arrivals since(long moment) {
         List<RecentView.Arrivals> arrivals =
                 views.stream()

@@ -24,10 +24,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/** Does jobs on blocks and on recent data. Thread-safe. */
+/** Runs query jobs on blocks and on recent data. Thread-safe. */
 public final class Querier implements JobRunner {
 
-    /** Stands for the partitions in a process that has all recent data itself. */
+    /**
+     * The runner of partition jobs in a process that holds all recent data itself, and so never
+     * gets any.
+     */
     public static final JobRunner NO_PARTITIONS =
             (_, _) -> {
                 throw new IllegalStateException("this process does not consume from Kafka");
@@ -40,11 +43,12 @@ public final class Querier implements JobRunner {
     private final boolean inBucket;
 
     /**
-     * A querier.
+     * Creates a querier.
      *
-     * @param partitions does the jobs on partitions of the span log
-     * @param scheduler of all jobs of the process
-     * @param inBucket whether reads mostly wait, so that blocks are asked for traces in parallel
+     * @param partitions runs the jobs on partitions of the span log
+     * @param scheduler the scheduler that all jobs of the process share
+     * @param inBucket whether reads mostly wait for a bucket, so that traces are looked up in
+     *     several blocks in parallel
      */
     public Querier(
             BlockStore store,

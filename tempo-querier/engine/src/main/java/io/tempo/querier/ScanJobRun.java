@@ -43,13 +43,19 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** The tables of one job, one after the other. For one thread. */
+/**
+ * Runs one scan job: evaluates its task on each of its tables in turn, such as the row groups of a
+ * block. Not thread-safe.
+ */
 final class ScanJobRun {
 
-    /** What the table of live spans and a query's columns take for a span, beside the spans. */
+    /**
+     * The memory per in-memory span for its table and the query's columns, in addition to the span
+     * itself.
+     */
     private static final long LIVE_SPAN_BYTES = 100;
 
-    /** For the pages of a local block's index, which no shared cache holds. */
+    /** The memory for the pages of a local block's index, which no shared cache holds. */
     private static final long LOCAL_INDEX_BYTES = 1 << 20;
 
     private final long began = System.nanoTime();
@@ -69,7 +75,7 @@ final class ScanJobRun {
     /** The traces that the visitor leaves out. */
     private TraceIds skipped;
 
-    /** As {@link JobResult#starts}. */
+    /** The bounds for {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
 
     private ScanJobRun(
@@ -86,9 +92,9 @@ final class ScanJobRun {
     }
 
     /**
-     * Looks at the tables of a job.
+     * Runs a scan job, and returns its result.
      *
-     * @param visits visits them
+     * @param visits passes the job's sources to the run
      */
     static JobResult of(
             Task.OfTables<?> task,
@@ -101,7 +107,7 @@ final class ScanJobRun {
         return run.result();
     }
 
-    /** Makes a table whose reads pass a gate; null if it would have no traces. */
+    /** Opens a table whose reads go through a throttle; null if it would have no traces. */
     @FunctionalInterface
     interface Opener {
         TraceTable open(ReadThrottle gate) throws IOException;
@@ -137,7 +143,10 @@ final class ScanJobRun {
         skipped = before;
     }
 
-    /** Nobody has looked for the other fragments of these traces, so they must not be judged. */
+    /**
+     * Returns the traces that arrived after an eviction. Their other fragments have not been looked
+     * for, so they must not be evaluated.
+     */
     private TraceIds arrivedSince(LivePart evicted, TraceIds had) {
         try {
             job.begin(MemoryCategory.SCAN, LIVE_SPAN_BYTES * evicted.spanCount());
@@ -185,7 +194,7 @@ final class ScanJobRun {
         }
         try {
             BlockReader block = store.open(stored.meta());
-            // What a meta counts beyond the file's row groups is not there.
+            // The metadata may claim more row groups than the file has.
             int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
             for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
                 visit(block, g, stored.stripes(), index);
@@ -201,7 +210,10 @@ final class ScanJobRun {
         }
     }
 
-    /** Asks the planner, and reads the flat table if it says so. Returns what is left to scan. */
+    /**
+     * Plans how to read a row group, and reads the flat table if the plan says so. Returns what is
+     * left to scan.
+     */
     private Optional<Opener> plan(
             BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
         TraceTable table = block.table(rowGroup, job);
@@ -243,7 +255,7 @@ final class ScanJobRun {
         return Optional.empty();
     }
 
-    /** The job's traces in some stripes of a row group; as {@link Opener}. */
+    /** Opens the job's traces in some stripes of a row group; null if there are none. */
     private static TraceTable table(
             BlockReader block, int rowGroup, Stripes stripes, ReadThrottle gate) {
         int from = stripes.fromRow(block.rows(rowGroup));
@@ -265,7 +277,9 @@ final class ScanJobRun {
                         .select(Arrays.stream(rows).map(copyFile::positionOf).toArray());
     }
 
-    /** Looks at some of a live-store's parts, and at the traces that are split among all. */
+    /**
+     * Scans some of a live-store's parts, and joins the traces that are split among all of them.
+     */
     void visitWhole(List<RecentPart> wanted, List<RecentPart> all) {
         List<FragmentSource> places = all.stream().map(FragmentSource::of).toList();
         List<TraceIds> byPart =
@@ -281,7 +295,7 @@ final class ScanJobRun {
                         places, byPart.stream().map(own -> own.filter(split::contains)).toList()));
     }
 
-    /** Looks at the fragments of some traces as a block has them. */
+    /** Scans the fragments that one block has of some traces. */
     void visit(SplitTraceBatches.Share share) {
         try {
             Deque<TraceTable> unread =
@@ -296,7 +310,7 @@ final class ScanJobRun {
         }
     }
 
-    /** Looks at split traces, each as a whole. */
+    /** Joins split traces, and scans each as a whole. */
     void join(List<SplitTraceBatches.Share> shares) {
         try {
             new SplitTraceBatches(shares, SplitTraceBatches.MAX_BYTES, job::isCancelled)
@@ -309,7 +323,7 @@ final class ScanJobRun {
     }
 
     /**
-     * Looks at a table, if it can still change the answer. Memory for its decoded columns is taken
+     * Scans a table, if it can still change the answer. Memory for its decoded columns is reserved
      * only when their bytes have arrived.
      *
      * @throws CancellationException if the job was cancelled
@@ -331,7 +345,7 @@ final class ScanJobRun {
     }
 
     /**
-     * Returns the parts to scan instead; none if the table is done.
+     * Scans a table, or returns the parts to scan instead if it is too large.
      *
      * @param openBytes heap that opening the table takes
      */
@@ -376,7 +390,7 @@ final class ScanJobRun {
         return List.of();
     }
 
-    /** As {@link LiteralSearch#candidates}, unless the table's statistics exclude it. */
+    /** Returns the {@link LiteralSearch#candidates}, unless the table's statistics exclude it. */
     private Optional<BitSet> candidates(TraceTable table) {
         Optional<BitSet> few =
                 literal.filter(_ -> visitor.mayGainFrom(table))
@@ -398,7 +412,7 @@ final class ScanJobRun {
                 .flatMap(traces -> table.bounds(NumberField.SPAN_START).map(traces::union));
     }
 
-    /** What could not be read. */
+    /** Returns the job's read errors. */
     ReadErrors unreadable() {
         return unreadable;
     }

@@ -23,7 +23,10 @@ import java.util.function.Function;
  */
 public final class ScanScheduler {
 
-    /** Enough to hide 100 ms a request; a store has 256 connections. */
+    /**
+     * The most scans that may wait for reads. That hides 100 ms of latency per request; a store has
+     * 256 connections.
+     */
     private static final int MAX_WAITING_SCANS = 128;
 
     /** Heap for each waiting scan, whose thread takes memory outside of the heap too. */
@@ -38,12 +41,12 @@ public final class ScanScheduler {
     private final LocalBlockSeriesCache localSeries;
     private final long partBytes;
 
-    /** Of queries of other processes, while they have jobs here. */
+    /** The accounts of other processes' queries, while they have jobs here. */
     private final Map<TaskKey, SharedAccount> accounts = new ConcurrentHashMap<>();
 
     private record SharedAccount(QueryAccount account, int jobs) {}
 
-    /** A scheduler under which this many scans compute at a time. */
+    /** Creates a scheduler that lets this many scans compute at a time. */
     public ScanScheduler(MemoryPool pool, int processors) {
         this(pool, processors, pool.capacity() / 6);
     }

@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 final class TraceBatch {
 
-    /** No span with its IDs and times is smaller when it is encoded. */
+    /** The minimum encoded size of a span with its IDs and times. */
     private static final int MIN_SPAN_BYTES = 50;
 
     private final TraceIds ids;

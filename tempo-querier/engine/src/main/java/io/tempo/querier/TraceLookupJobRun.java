@@ -31,7 +31,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The sources that one job asks for traces, one after the other. For one thread. */
+/** Runs one job that looks up traces by ID, in one source after the other. Not thread-safe. */
 final class TraceLookupJobRun {
 
     private final long began = System.nanoTime();
@@ -88,7 +88,10 @@ final class TraceLookupJobRun {
         return read.maxBytes() > 0 ? Math.min(read.maxBytes(), ofMessage) : ofMessage;
     }
 
-    /** With room for resources and scopes, the combiner seldom has to cut a page again. */
+    /**
+     * Returns the size of a page. It leaves room for resources and scopes, so the combiner seldom
+     * has to cut a page again.
+     */
     private long pageBytes(Task.ReadTrace read) {
         return maxBytes(read) - maxBytes(read) / 16;
     }
@@ -99,7 +102,10 @@ final class TraceLookupJobRun {
                 .min(TraceCombiner.OLDEST_FIRST);
     }
 
-    /** A message has something around the spans, such as what could not be read. */
+    /**
+     * Returns the bytes of a message that are left for spans, after its other fields such as read
+     * errors.
+     */
     private static long forSpans(long messageBytes) {
         return messageBytes - messageBytes / 8;
     }

@@ -56,8 +56,8 @@ public final class IndexScheduler {
     private final Map<UUID, Running> jobs = new ConcurrentHashMap<>();
 
     /**
-     * A round-robin queue of tenants that may need a job. Also the lock for itself and {@link
-     * #roundDue}.
+     * A round-robin queue of tenants that may need a job. It is also the lock that guards itself
+     * and {@link #roundDue}.
      */
     private final SequencedSet<TenantId> waiting = new LinkedHashSet<>();
 

@@ -43,7 +43,7 @@ final class TenantIndexFiles {
     /** Day files that are still stored, with the time of their removal from the catalog. */
     private final Map<IndexEntry, Instant> superseded = new HashMap<>();
 
-    /** Null until the first refresh. */
+    /** The tenant's catalog; null until the first refresh. */
     private volatile IndexCatalog catalog;
 
     private IndexCatalog published;
@@ -63,7 +63,7 @@ final class TenantIndexFiles {
         return !now.isBefore(refreshDue);
     }
 
-    /** Makes a refresh due, because the store may differ from the catalog. */
+    /** Schedules a refresh, because the store may differ from the catalog. */
     void invalidateCatalog() {
         refreshDue = Instant.MIN;
     }

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The live-stores in other processes that one redaction waits for. They are watched from its start,
- * so that one which drops out meanwhile is known. For one thread.
+ * Tracks the live-stores in other processes that one redaction waits for. They are watched from its
+ * start, so that one that drops out meanwhile is noticed. Not thread-safe.
  */
 final class AwaitedLiveStores {
 

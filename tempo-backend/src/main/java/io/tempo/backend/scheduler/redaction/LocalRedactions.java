@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * This process's part in redactions: it flushes its recent spans, deletes its own copies of them,
- * and refreshes its block list. For one thread.
+ * and refreshes its block list. Not thread-safe.
  *
  * <p>Every {@code -target=all} process has an entry in the shared state, under {@value #KEY}. A
  * process without the lease reports its progress there, and {@link OtherProcessReports} reads it.
@@ -77,7 +77,7 @@ public final class LocalRedactions {
         /** The requests before the mark; null once it is decided whether to forget them. */
         RecentSpans.Requests requests;
 
-        /** Null until the spans before the mark are stored. */
+        /** The local copies to delete; null until the spans before the mark are stored. */
         RecentSpans.Copies copies;
 
         /**

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The other {@code -target=all} processes on the store, as the lease holder sees them in their
- * {@linkplain LocalRedactions reports}. For one thread.
+ * Tracks the other {@code -target=all} processes on the store, from the {@linkplain LocalRedactions
+ * reports} that the lease holder reads. Not thread-safe.
  */
 public final class OtherProcessReports {
 

@@ -41,7 +41,7 @@ final class PreRedactionBlocks {
     /** Kept as text, so that a damaged line cannot make the whole object unreadable. */
     private final Set<String> ids = ConcurrentHashMap.newKeySet();
 
-    /** How many ids are stored; negative while the traces are not hidden. */
+    /** The number of block IDs that are stored; negative while the traces are not hidden. */
     private volatile int stored = -1;
 
     PreRedactionBlocks(ObjectStore objects, Redaction redaction) {
@@ -84,7 +84,7 @@ final class PreRedactionBlocks {
         all.forEach(block -> ids.add(block.toString()));
     }
 
-    /** A merge passes on the traces of its inputs. */
+    /** Records a merge, whose output has the traces of its inputs. */
     void merged(Collection<UUID> unexaminedInputs, UUID output) {
         if (unexaminedInputs.stream().map(UUID::toString).anyMatch(ids::contains)) {
             ids.add(output.toString());

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The names under which processes report to redactions, at one moment. A single process goes by its
- * host and path. An instance among peers goes by its incarnation, so that the member list tells
- * which entries are missing and which are obsolete.
+ * A snapshot of the names under which processes report to redactions. A single process is named by
+ * its host and path. A replica is named by its incarnation, so that the member list shows which
+ * entries are missing and which are obsolete.
  *
  * @param disk this process's host and path
  */
@@ -25,11 +25,11 @@ record ProcessNames(String disk, Optional<ReplicaSnapshot> instances) {
 
     /** Whether the process of an entry still has to report. */
     enum Standing {
-        /** It is a member, or nothing is known about it. */
+        /** The process is a member, or nothing is known about it. */
         AWAITED,
-        /** It is this process, or another instance has its spans now. */
+        /** The process is this one, or another instance has taken over its spans. */
         COVERED,
-        /** It was removed from the members with spans on its disk. */
+        /** The process was removed from the members while it had spans on its disk. */
         LOST
     }
 

@@ -24,9 +24,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The pins that one redaction removes. It lists the store itself, since a polled list may lack new
- * pins, and takes uncommitted pins too, since their writers may be about to commit them. For one
- * thread.
+ * Finds and removes the pins that one redaction covers. It lists the store itself, since a polled
+ * list may lack new pins. It includes uncommitted pins, since their writers may be about to commit
+ * them. Not thread-safe.
  */
 final class RedactedPins {
 

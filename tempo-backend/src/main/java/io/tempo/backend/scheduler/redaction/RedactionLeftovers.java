@@ -21,7 +21,7 @@ import java.util.UUID;
 /**
  * The folders that may still contain the traces of a redaction after all blocks were rewritten:
  * replaced blocks, blocks with an unreadable meta, and remains of unfinished blocks. Only a listing
- * of the store counts as proof that they are gone. For one thread.
+ * of the store counts as proof that they are gone. Not thread-safe.
  */
 final class RedactionLeftovers {
 

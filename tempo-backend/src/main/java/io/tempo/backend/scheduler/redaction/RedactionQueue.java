@@ -27,8 +27,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The open redactions: hands out their jobs, takes the results, and begins and ends their
- * {@linkplain RedactionRun runs}. {@link #maintain} is for one thread; the rest is thread-safe.
+ * Manages the open redactions: hands out their jobs, receives the results, and begins and ends
+ * their {@linkplain RedactionRun runs}. Only one thread may call {@link #maintain}; the rest is
+ * thread-safe.
  */
 public final class RedactionQueue implements OpenRedactions {
 
@@ -85,7 +86,9 @@ public final class RedactionQueue implements OpenRedactions {
         }
     }
 
-    /** A block has replaced others; it is clean if all of them were. */
+    /**
+     * Records that a block has replaced others. It is free of redacted traces if all of them were.
+     */
     public void replaced(Collection<UUID> inputs, UUID output) {
         runs.values().forEach(run -> run.replaced(inputs, output));
     }

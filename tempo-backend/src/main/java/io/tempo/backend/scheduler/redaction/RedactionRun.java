@@ -71,7 +71,7 @@ public final class RedactionRun {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionRun.class);
 
-    /** A dry run can tell this many found traces apart, in a third of the heap. */
+    /** How many distinct found traces a dry run can count, in a third of the heap. */
     private static final long MAX_DISTINCT_TRACES = Runtime.getRuntime().maxMemory() / 256;
 
     private final Parts parts;
@@ -107,7 +107,7 @@ public final class RedactionRun {
     /** Why the last search of pins is incomplete. */
     private List<String> unreadablePins = List.of();
 
-    /** Null until the recent spans are marked. */
+    /** The live-stores to wait for; null until the recent spans are marked. */
     private AwaitedLiveStores liveStores;
 
     private boolean hasCountedLiveStores;
@@ -157,7 +157,9 @@ public final class RedactionRun {
         }
     }
 
-    /** A block has replaced others; it is clean if all of them were. */
+    /**
+     * Records that a block has replaced others. It is free of redacted traces if all of them were.
+     */
     void replaced(Collection<UUID> inputs, UUID output) {
         if (clean.containsAll(inputs)) {
             clean.add(output);
@@ -223,7 +225,7 @@ public final class RedactionRun {
     }
 
     /**
-     * Takes the next step that needs no worker.
+     * Performs the next step that needs no worker.
      *
      * @return the obstacle, for operators; empty while the redaction makes progress
      */
@@ -320,7 +322,10 @@ public final class RedactionRun {
         hasSearchedPins = true;
     }
 
-    /** If there were such pins, the state is {@code rewriting} again. */
+    /**
+     * Deletes the pins that the redaction covers. If there were any, its state returns to {@code
+     * rewriting}.
+     */
     private void deletePins(Redaction redaction, boolean keepsCommitted) throws IOException {
         stateStore.check();
         int found = pins.delete(redaction, keepsCommitted);

@@ -59,7 +59,9 @@ public final class BlockDeleter {
         return obsolete;
     }
 
-    /** As {@link #obsolete(TenantId)}, but leaves out the blocks whose markers are unreadable. */
+    /**
+     * Returns the blocks of {@link #obsolete(TenantId)}, except those whose markers are unreadable.
+     */
     List<CompactedBlock> obsolete(TenantId tenant, RetentionFailures failed) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
         TenantBlocks blocks = known.blocks();
@@ -122,7 +124,7 @@ public final class BlockDeleter {
     }
 
     /**
-     * As {@link #delete(TenantId, List)}, but adds the failures to {@code failed}.
+     * Deletes blocks like {@link #delete(TenantId, List)}, but adds failures to {@code failed}.
      *
      * @return bytes deleted
      */

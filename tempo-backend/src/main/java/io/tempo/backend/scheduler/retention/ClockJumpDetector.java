@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Detects jumps of the wall clock. A clock that is a year fast for a minute must not cost a year of
- * data. Thread-safe.
+ * Detects jumps of the wall clock, so that a clock that is briefly a year ahead does not make
+ * retention delete a year of data. Thread-safe.
  */
 final class ClockJumpDetector {
 

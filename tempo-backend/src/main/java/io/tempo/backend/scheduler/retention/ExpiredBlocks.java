@@ -107,7 +107,7 @@ public final class ExpiredBlocks {
         return expired;
     }
 
-    /** As {@link #of(TenantId, TenantBlocks)}, without the blocks whose markers are unreadable. */
+    /** Returns a tenant's expired blocks, except those whose markers are unreadable. */
     List<Expired> of(TenantId tenant, TenantBlocks blocks, RetentionFailures failed)
             throws IOException {
         Map<UUID, CompactedBlock> candidates = new HashMap<>();
@@ -142,7 +142,10 @@ public final class ExpiredBlocks {
         return all;
     }
 
-    /** As {@link #withLive(TenantId, TenantBlocks)}, without blocks with unreadable markers. */
+    /**
+     * Returns the result of {@link #withLive(TenantId, TenantBlocks)}, except blocks with
+     * unreadable markers.
+     */
     List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, RetentionFailures failed)
             throws IOException {
         Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
@@ -240,8 +243,8 @@ public final class ExpiredBlocks {
                             + " size. The blocks that it replaced are restored",
                     block,
                     tenant);
-            // Not marked as compacted: that would keep its inputs from being restored, and its
-            // later deletion would unlink them.
+            // Delete the block instead of marking it as compacted. The mark would prevent restoring
+            // its inputs, and its later deletion would unlink them.
             store.delete(tenant, block);
         }
         // Only a listing removes the block and reports its inputs as missing in one step.
@@ -276,7 +279,7 @@ public final class ExpiredBlocks {
         markers(tenant).put(block.blockId(), Optional.of(expiry));
     }
 
-    /** Makes an expired block live again; false if it is in a job or no longer expired. */
+    /** Restores an expired block; returns false if it is in a job or no longer expired. */
     boolean restore(TenantId tenant, BlockMeta block) throws IOException {
         UUID id = block.blockId();
         synchronized (jobLock) {

@@ -69,19 +69,22 @@ public final class PinRenewal {
 
     private long pass;
 
-    /** What is known of a tenant that has pins. */
+    /** The renewal state of one tenant's pins. */
     private static final class TenantPins {
         /** The names of the pins at the last listing. */
         Set<String> names = Set.of();
 
-        /** By {@link Pin#lineage}, so that a renewal keeps the progress of its pin. */
+        /**
+         * The progress of each pin by its {@link Pin#lineage}, so that a renewed pin keeps its
+         * progress.
+         */
         Map<String, Progress> pins = Map.of();
 
         /** The pass in which each block was first listed. */
         Map<UUID, Long> firstSeen = Map.of();
     }
 
-    /** How far a pin is checked. */
+    /** Records which blocks have been checked for new spans of a pin. */
     private static final class Progress {
         Pin pin;
 
@@ -110,7 +113,7 @@ public final class PinRenewal {
         this.store = context.store().pins();
     }
 
-    /** Makes one pass. Failures are logged, and later passes retry what has failed. */
+    /** Runs one pass. Failures are logged, and later passes retry them. */
     public void run() {
         pass++;
         replaced.removeIf(pin -> attempt(pin.name(), () -> store.delete(pin)));

@@ -83,8 +83,8 @@ public final class RetentionEnforcer {
     }
 
     /**
-     * Makes one pass: restores and expires blocks, and deletes files if the retention interval has
-     * passed. A tenant that fails is tried again in a later pass.
+     * Runs one pass: restores and expires blocks, and deletes files if the retention interval has
+     * passed. A tenant that fails is retried in a later pass.
      *
      * @throws IOException if the blocks or the scheduler's state cannot be read or written
      */

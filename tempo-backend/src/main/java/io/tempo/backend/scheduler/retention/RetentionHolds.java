@@ -201,7 +201,7 @@ public final class RetentionHolds {
             List<BlockMeta> affected =
                     affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
             double bulk = first ? 0 : BULK_SHARE * context.sizes().of(tenant.live());
-            // What a shortening expires at once depends on the clock, which may be behind.
+            // A shorter retention expires data at once by the wall clock, which may be behind.
             boolean isShortened = isShortened(tenant.id(), policy);
             if (isShortened
                     || context.sizes().of(affected) > bulk

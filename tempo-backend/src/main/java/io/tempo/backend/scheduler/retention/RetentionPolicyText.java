@@ -32,7 +32,7 @@ final class RetentionPolicyText {
     /**
      * The retention of the traces that a query is the first to match.
      *
-     * @param query its hash, since the text may contain personal data
+     * @param query the query's hash, since its text may contain personal data
      * @param nanos zero for forever
      */
     private record Rule(String query, long nanos) {}

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /**
  * The expiry times of a block's traces.
  *
- * @param end of the block's last span
+ * @param end the end of the block's last span
  * @param others the retention of traces that match no rule; zero for ever
  * @param traces rules; the first that matches a trace decides
  */
@@ -39,7 +39,7 @@ public record BlockExpiry(Instant end, Duration others, List<TraceRetention> tra
                 .max(Instant::compareTo);
     }
 
-    /** Which traces have expired; null if none has. */
+    /** Returns a selection of the traces that have expired; null if none has. */
     public ExpiredTraces expired(Instant now) {
         if (lastExpiry(now).isEmpty()) {
             return null;

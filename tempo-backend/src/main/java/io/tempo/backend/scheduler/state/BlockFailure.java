@@ -11,7 +11,7 @@ import java.util.UUID;
  * A block whose job has failed. It is excluded from jobs with exponential back-off; queries still
  * read it.
  *
- * @param failures in a row
+ * @param failures the number of consecutive failures
  */
 public record BlockFailure(
         TenantId tenant, UUID block, int failures, Instant until, String reason) {
@@ -20,7 +20,7 @@ public record BlockFailure(
     private static final BackoffConfig WAITS = new BackoffConfig(Duration.ofMinutes(1), LONGEST);
 
     /**
-     * After one more failure.
+     * Returns the record after one more failure of a block.
      *
      * @param before null for the first one
      */

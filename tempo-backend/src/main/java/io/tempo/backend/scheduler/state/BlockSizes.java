@@ -21,13 +21,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The bytes that blocks take in the store. A meta gives only the size of the Parquet file; the
- * other files are found by listing, once for each block. Its index and its share of day files come
- * from the tenant's catalog. Thread-safe.
+ * Measures the bytes that blocks take in the store. A block's metadata has only the size of its
+ * Parquet file, so the other files are listed once for each block. The sizes of its index and of
+ * its share of day files come from the tenant's catalog. Thread-safe.
  */
 public final class BlockSizes {
 
-    /** For more unknown blocks, listing all of the tenant takes fewer requests. */
+    /** With more unmeasured blocks than this, listing the whole tenant takes fewer requests. */
     private static final int MAX_FOLDER_LISTINGS = 64;
 
     private static final int PARALLEL_LISTINGS = 16;
@@ -77,7 +77,10 @@ public final class BlockSizes {
         return bytes;
     }
 
-    /** Takes a tenant's index files. A day file is divided among its blocks that are not merged. */
+    /**
+     * Records the sizes of a tenant's index files. A day file is divided among its blocks that are
+     * not merged.
+     */
     public void indexed(TenantId tenant, IndexCatalog catalog, TenantBlocks blocks) {
         Map<UUID, Long> bytes = new HashMap<>();
         for (IndexEntry file : catalog.entries()) {

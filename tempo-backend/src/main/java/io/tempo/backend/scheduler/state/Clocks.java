@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 /**
  * A wall clock, which may be set, and a monotonic clock for intervals.
  *
- * @param nanoTime as {@link System#nanoTime}
+ * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
  */
 public record Clocks(Clock clock, LongSupplier nanoTime) {
 

@@ -40,7 +40,7 @@ public final class FinishedJobs {
         return jobs.stream().anyMatch(job -> job.succeeded() && job.job().id().equals(id));
     }
 
-    /** Newest first. */
+    /** Returns the remembered jobs, newest first. */
     public synchronized List<Finished> all() {
         return List.copyOf(jobs);
     }

@@ -6,13 +6,13 @@ import io.tempo.core.index.IndexStore;
 import java.time.Duration;
 
 /**
- * Which blocks may be merged with each other; keys of {@code
+ * The limits on which blocks may be merged with each other, from {@code
  * backend_scheduler.provider.compaction}.
  *
  * @param window blocks are merged with others that end in the same window, counted from the epoch;
  *     at least a second
- * @param maxTraces of a merged block, as the sum of its inputs' traces
- * @param maxBytes of a merged block, as the sum of its inputs' sizes
+ * @param maxTraces the most traces in a merged block, as the sum of its inputs' traces
+ * @param maxBytes the largest size of a merged block, as the sum of its inputs' sizes
  * @param minInputs at least 2
  * @param maxInputs at least {@code minInputs}
  * @param maxLevel blocks of this compaction level and above are merged no more; 0 for no limit

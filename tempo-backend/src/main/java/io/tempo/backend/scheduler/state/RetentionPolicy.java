@@ -13,7 +13,7 @@ import java.util.List;
  * @param blocks time after the last span of a block; zero for ever
  * @param key the configuration key that sets it; "" for the default
  * @param traces other retentions for the traces that queries find
- * @param maxBytes of all its blocks; 0 for no limit
+ * @param maxBytes the limit on the size of all the tenant's blocks; 0 for no limit
  * @param yieldsToFullDisk whether its oldest blocks are deleted early if the disk is nearly full
  * @param sparesEarlierBlocks whether {@code blocks} does not apply to the blocks of Tempo and of
  *     versions without retention
@@ -40,7 +40,7 @@ public record RetentionPolicy(
         this(blocks, key, traces, maxBytes, yieldsToFullDisk, key.isEmpty());
     }
 
-    /** This policy, with {@link #sparesEarlierBlocks}. */
+    /** Returns a copy with {@link #sparesEarlierBlocks} set. */
     public RetentionPolicy sparingEarlierBlocks() {
         return new RetentionPolicy(blocks, key, traces, maxBytes, yieldsToFullDisk, true);
     }
@@ -48,7 +48,7 @@ public record RetentionPolicy(
     /**
      * The lifetime of a block.
      *
-     * @param since as {@link RetentionState#since}
+     * @param since see {@link RetentionState#since}
      */
     public BlockExpiry of(BlockMeta block, Instant since) {
         return new BlockExpiry(

@@ -47,7 +47,7 @@ public record RetentionState(
     }
 
     /**
-     * A delay of a tenant's deletions.
+     * A hold, which delays the deletion of a tenant's expired blocks.
      *
      * @param detail describes the change for operators
      * @param trustedUntil only traces that had expired by then are dropped from blocks meanwhile
@@ -64,7 +64,7 @@ public record RetentionState(
             Duration elapsed,
             String shortenedFrom) {
 
-        /** A hold that no shortened policy has caused. */
+        /** Creates a hold whose cause is not a shortened policy. */
         public Hold(
                 UUID id,
                 TenantId tenant,

@@ -41,8 +41,8 @@ public record SchedulerContext(
     /**
      * The context of a scheduler in this process.
      *
-     * @param blocks of the store; the caller keeps polling it
-     * @param policy of each tenant; not cached
+     * @param blocks the store's block list, which the caller keeps polling
+     * @param policy returns each tenant's policy; its results are not cached
      * @param recent spans that are not in stored blocks yet
      */
     public static SchedulerContext of(
@@ -74,7 +74,7 @@ public record SchedulerContext(
                         + config.liveStore().wal().path().toAbsolutePath().normalize());
     }
 
-    /** A tenant whose newest block ended this long ago has stopped sending spans. */
+    /** Returns how long after the end of its newest block a tenant counts as inactive. */
     public Duration quietAfter() {
         // A separate scheduler learns of blocks only when it polls.
         return recent.isMonolithic()

@@ -91,7 +91,7 @@ public final class SchedulerMetrics {
         gauge(PREFIX + "jobs_pending", tenant, "job_type", kind.label()).addAndGet(change);
     }
 
-    /** A job of a redaction has removed traces, or counted them in a dry run. */
+    /** Counts the traces that a redaction's job has removed, or found in a dry run. */
     public void redacted(TenantId tenant, boolean dryRun, long traces) {
         registry.counter(
                         PREFIX + "redaction_traces_found_total",

@@ -13,7 +13,7 @@ import java.time.Duration;
 /**
  * The scheduler's configuration.
  *
- * @param limits of merges
+ * @param limits the limits of merges
  * @param manyBlocks with more live blocks of all tenants, small ones are merged in {@link
  *     WideCompactionWindows}
  * @param maxJobsPerTenant merges of a tenant that are planned at a time
@@ -25,9 +25,10 @@ import java.time.Duration;
  * @param retentionInterval how often files are deleted
  * @param compactedRetention how long the files of compacted blocks stay
  * @param retentionConcurrency blocks that are deleted at a time
- * @param maxBytes of the blocks of all tenants; 0 for no limit
+ * @param maxBytes the limit on the size of all tenants' blocks; 0 for no limit
  * @param bulkDeleteDelay the length of a {@linkplain RetentionHolds hold}
- * @param leastFreeBytes of the blocks' disk; with less, live-stores are about to refuse spans
+ * @param leastFreeBytes the free space to keep on the blocks' disk; with less, live-stores are
+ *     about to refuse spans
  * @param linked how long live-stores keep a block, with hard links to its files
  * @param listPropagation how long other processes may read blocks that were replaced
  */

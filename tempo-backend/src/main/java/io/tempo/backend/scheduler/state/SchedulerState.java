@@ -15,10 +15,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * State that the next lease holder resumes from. Immutable.
+ * The scheduler's stored state, from which the next lease holder resumes. Immutable.
  *
  * @param jobs assigned to workers
- * @param commits that are not finished
+ * @param commits the unfinished commits
  * @param failures blocks whose jobs have failed
  * @param redactions open and recently finished ones, oldest first
  */
@@ -50,7 +50,7 @@ public record SchedulerState(
         return new SchedulerState(changed, jobs, commits, failures, redactions);
     }
 
-    /** With another version of a redaction, if it is still known. */
+    /** Returns a copy in which a redaction is updated, if it is still known. */
     public SchedulerState with(UUID redaction, UnaryOperator<Redaction> change) {
         List<Redaction> changed =
                 redactions.stream()
@@ -106,7 +106,7 @@ public record SchedulerState(
         return excluded;
     }
 
-    /** With a job, unless it has got that far or further already. */
+    /** Returns a copy with a running job, unless that job is already running or being committed. */
     public SchedulerState with(RunningJob job) {
         return job(job.id()).isPresent() || hasCommit(job.id())
                 ? this
@@ -117,7 +117,7 @@ public record SchedulerState(
         return copy(without(jobs, other -> other.id().equals(job.id())), commits, failures);
     }
 
-    /** A job was done, and its blocks are to be replaced. */
+    /** Returns a copy in which a job has finished, and its blocks are about to be replaced. */
     public SchedulerState committing(PendingJobCommit commit) {
         Set<UUID> inputs = Set.copyOf(commit.job().inputs());
         return copy(
@@ -131,7 +131,7 @@ public record SchedulerState(
         return copy(jobs, without(commits, other -> other.job().id().equals(job)), failures);
     }
 
-    /** With these failures replacing earlier ones of the same blocks. */
+    /** Returns a copy in which these failures replace earlier ones of the same blocks. */
     public SchedulerState with(Collection<BlockFailure> newest) {
         List<BlockFailure> all = new ArrayList<>(newest);
         for (BlockFailure failure : failures) {

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** A {@link SchedulerState} as fields of a JSON object. */
+/** Converts a {@link SchedulerState} to and from the fields of a JSON object. */
 public final class SchedulerStateJson {
 
     private SchedulerStateJson() {}

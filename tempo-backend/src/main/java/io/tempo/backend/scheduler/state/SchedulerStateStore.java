@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The scheduler's state. A {@linkplain #change change} is stored before it takes effect.
+ * Stores the scheduler's state. A {@linkplain #change change} is written before it takes effect.
  *
  * <p>The frequent changes, those of jobs, are deferred, so that no lock is held while they are
  * stored and one write serves many workers. Some stores allow only one write a second to the
@@ -32,10 +32,16 @@ public final class SchedulerStateStore {
     private final Lease lease;
     private final boolean limitsWrites;
 
-    /** Held during writes. Fair, so that all whom a write has served return before the next. */
+    /**
+     * Held during writes. It is fair, so that all callers whose changes were written return before
+     * the next write.
+     */
     private final ReentrantLock writing = new ReentrantLock(true);
 
-    /** Oldest first. Its lock also guards writes of {@link #state}, and is not held during I/O. */
+    /**
+     * The changes that are not written yet, oldest first. This list's lock also guards writes of
+     * {@link #state}, and is not held during I/O.
+     */
     private final List<Deferred> deferred = new ArrayList<>();
 
     private volatile SchedulerState stored;
@@ -84,7 +90,7 @@ public final class SchedulerStateStore {
     }
 
     /**
-     * As {@link #change}, but it may take effect before it is stored.
+     * Changes the state like {@link #change}, but the change may take effect before it is stored.
      *
      * @param change one whose loss in a crash costs only work, and that can be applied twice
      */
@@ -93,7 +99,8 @@ public final class SchedulerStateStore {
     }
 
     /**
-     * As {@link #change}, but it may be stored, and take effect, only with the next write.
+     * Changes the state like {@link #change}, but the change may be stored, and take effect, only
+     * with the next write.
      *
      * @param change one that can be applied twice
      */
@@ -200,7 +207,7 @@ public final class SchedulerStateStore {
         return result;
     }
 
-    /** Takes the state from the lease, after the oldest deferred changes were written. */
+    /** Reloads the state from the lease, after the oldest deferred changes were written. */
     private void reload(int written) throws IOException {
         stored = SchedulerStateJson.read(lease.state());
         synchronized (deferred) {

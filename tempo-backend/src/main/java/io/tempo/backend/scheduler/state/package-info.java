@@ -1,5 +1,5 @@
 /**
- * What all parts of the scheduler share: its stored state ({@code SchedulerStateStore}), its
- * settings, the policies of tenants, and its metrics.
+ * The parts that the whole scheduler shares: its stored state ({@code SchedulerStateStore}), its
+ * settings, the tenants' policies, and its metrics.
  */
 package io.tempo.backend.scheduler.state;

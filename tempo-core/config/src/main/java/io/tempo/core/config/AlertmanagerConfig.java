@@ -14,7 +14,7 @@ import java.util.Optional;
  *     password
  * @param minSeverity {@code minor}, {@code warning} or {@code critical}
  * @param externalLabels added to each alert that has no label of that name
- * @param timeout of a request
+ * @param timeout the timeout of a request
  */
 public record AlertmanagerConfig(
         List<Secret> url,

@@ -30,7 +30,7 @@ public record AuthConfig(
      * @param jwksUrl address of the issuer's keys; "" to find it by OpenID Connect Discovery
      * @param caFile authorities that sign the issuer's certificate; "" for those that Java trusts
      * @param tenantsClaim name of a claim, or a path of names joined by dots
-     * @param rolesClaim likewise
+     * @param rolesClaim the path of the claim that lists a token's roles
      */
     public record Oidc(
             String issuer,

@@ -5,7 +5,7 @@ import io.tempo.core.config.schema.Secret;
 import java.time.Duration;
 
 /**
- * Block {@code storage.trace.azure}.
+ * The configuration block {@code storage.trace.azure}.
  *
  * @param useFederatedToken authenticate by workload identity
  * @param userAssignedId client id of a user-assigned managed identity

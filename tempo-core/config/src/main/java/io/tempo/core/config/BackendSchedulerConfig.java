@@ -16,18 +16,18 @@ public record BackendSchedulerConfig(
 
     }
 
-    /** Where jobs come from. */
+    /** The settings of the providers that create jobs. */
     public record Provider(Retention retention, Compaction compaction) {
 
     }
 
-    /** Retention jobs. */
+    /** The settings of retention jobs. */
     public record Retention(Duration interval) {
 
     }
 
     /**
-     * Compaction jobs.
+     * The settings of compaction jobs.
      *
      * @param maxInputBlocks empty for tiered merges
      * @param maxCompactionLevel 0 for no limit

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The whole configuration of a process, checked.
+ * The complete, validated configuration of a process.
  *
  * <p>{@code ConfigLoader} builds it from a command line or a YAML document.
  *
@@ -14,8 +14,10 @@ import java.util.Optional;
  * @param multitenancyEnabled whether requests must name a tenant
  * @param shutdownDelay between reporting not ready and stopping
  * @param streamOverHttpEnabled whether gRPC is served on the HTTP port, too
- * @param httpApiPrefix "" or a path with a leading slash and no final one, put before the routes of the API
- * @param redactionEnabled whether new redactions are accepted; if empty, they need a token or a local client
+ * @param httpApiPrefix "" or a path with a leading slash and no final one, put before the routes of
+ *     the API
+ * @param redactionEnabled whether new redactions are accepted; if empty, they need a token or a
+ *     local client
  * @param auth empty if requests need no credentials
  * @param alertmanager empty if incidents are sent nowhere
  */

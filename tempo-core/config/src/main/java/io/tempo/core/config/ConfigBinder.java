@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes the record of a {@link Section}: the component {@code maxTraceIdle} gets the key {@code
- * max_trace_idle}, unless it has a {@link Key} or is {@link Inline}. Thread-safe.
+ * Binds a configuration {@link Section} to its record by reflection. The component {@code
+ * maxTraceIdle} gets the key {@code max_trace_idle}, unless it has a {@link Key} or is {@link
+ * Inline}. Thread-safe.
  */
 final class ConfigBinder {
 

@@ -40,7 +40,7 @@ public record ExtraHeaders(List<Header> usable, List<String> problems) {
     /**
      * A header, which is sent once for each value and file.
      *
-     * @param values those of {@code values}, then those of {@code secrets}
+     * @param values the items of {@code values}, followed by those of {@code secrets}
      * @param files each has one value
      */
     public record Header(String name, List<Secret> values, List<String> files) {}

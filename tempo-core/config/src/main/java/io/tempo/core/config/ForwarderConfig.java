@@ -5,13 +5,13 @@ import java.util.List;
 /**
  * An item of {@code distributor.forwarders}: where copies of spans go.
  *
- * @param name by which the limit {@code forwarders} of a tenant turns it on
+ * @param name the name by which a tenant's override {@code forwarders} enables it
  * @param backend {@code otlpgrpc}; "" if it is not set
  */
 public record ForwarderConfig(String name, String backend, Otlpgrpc otlpgrpc, Filter filter) {
 
     /**
-     * The destinations.
+     * The OTLP/gRPC endpoints that spans are forwarded to.
      *
      * @param endpoints host:port; each gets every request
      */
@@ -25,7 +25,7 @@ public record ForwarderConfig(String name, String backend, Otlpgrpc otlpgrpc, Fi
      */
     public record Tls(boolean insecure, String certFile) {}
 
-    /** Block {@code filter}. */
+    /** The block {@code filter}, which selects the spans that are not forwarded. */
     public record Filter(Conditions traces) {}
 
     /** Conditions in OTTL; a span or span event that matches any of them is not forwarded. */

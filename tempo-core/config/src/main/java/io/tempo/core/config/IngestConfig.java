@@ -13,7 +13,7 @@ public record IngestConfig(Kafka kafka) {
      * Block {@code ingest.kafka}.
      *
      * @param address brokers to start from, host:port
-     * @param writeTimeout in which a record must be delivered
+     * @param writeTimeout the time in which a record must be delivered
      * @param consumerGroup "" for each component's own; {@code <partition>} stands for the
      *     partition
      * @param producerMaxRecordSizeBytes larger records are split

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Block {@code distributor.receivers.kafka}. The OpenTelemetry Collector has moved several of its
- * keys over time; all places are read, and the newest is preferred.
+ * The configuration block {@code distributor.receivers.kafka}. The OpenTelemetry Collector has
+ * moved several of its keys over time; all locations are read, and the newest is preferred.
  *
  * @param brokers host:port
  * @param initialOffset {@code earliest} or {@code latest}: where a new consumer group begins
- * @param tenant of the records that name none; "" if it is not set
+ * @param tenant the tenant of records that name none; "" if it is not set
  * @param tenantFromHeader whether records may name their tenant; empty if it is not set
  */
 public record KafkaReceiverConfig(
@@ -51,7 +51,7 @@ public record KafkaReceiverConfig(
     /** Block {@code auth}. */
     public record Auth(Optional<Sasl> sasl, Optional<Sasl> plainText, Optional<Tls> tls) {}
 
-    /** A login. */
+    /** The credentials of a SASL login. */
     public record Sasl(String mechanism, String username, Secret password) {}
 
     /**

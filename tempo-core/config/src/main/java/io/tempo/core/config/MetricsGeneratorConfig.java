@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * Block {@code metrics_generator}: metrics from spans.
  *
- * @param instanceId for Kafka's static membership
+ * @param instanceId the ID for Kafka's static group membership
  * @param metricsIngestionTimeRangeSlack spans that ended longer ago are left out
  */
 public record MetricsGeneratorConfig(
@@ -20,13 +20,13 @@ public record MetricsGeneratorConfig(
         String instanceId,
         boolean leaveConsumerGroupOnShutdown) {
 
-    /** What is made of spans. */
+    /** The settings of the processors that turn spans into metrics. */
     public record Processor(
             ServiceGraphs serviceGraphs, SpanMetrics spanMetrics, HostInfo hostInfo) {
 
     }
 
-    /** Who calls whom. */
+    /** The settings of the service graph processor. */
     public record ServiceGraphs(
             @Key("wait") Duration waitForOtherHalf,
             int maxItems,
@@ -68,7 +68,7 @@ public record MetricsGeneratorConfig(
 
     }
 
-    /** Which hosts send spans. */
+    /** The settings of the host-info processor. */
     public record HostInfo(List<String> hostIdentifiers, String metricName) {
 
     }
@@ -85,10 +85,10 @@ public record MetricsGeneratorConfig(
     }
 
     /**
-     * Where series go.
+     * The settings of remote write and its queue.
      *
      * @param path "" turns the metrics-generator off
-     * @param remoteWriteQueueBytes what waits to be sent may take on the disk
+     * @param remoteWriteQueueBytes the disk space that unsent samples may take
      */
     public record Storage(
             String path,

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a tenant may do: a block of {@code overrides}. Zero mostly means no limit, or another
- * block's value, as each says.
+ * A tenant's limits, as a block of {@code overrides} sets them. Zero mostly means no limit, or the
+ * value of another block; each field says which.
  */
 public record OverrideLimits(
         Ingestion ingestion,
@@ -28,7 +28,7 @@ public record OverrideLimits(
     }
 
     /**
-     * What may come in.
+     * The limits on ingest.
      *
      * @param rateLimitBytes a second
      * @param burstSizeBytes at once
@@ -54,9 +54,9 @@ public record OverrideLimits(
     }
 
     /**
-     * What may be asked.
+     * The limits on queries.
      *
-     * @param maxBytesPerTagValuesQuery of an answer; 0 for no limit
+     * @param maxBytesPerTagValuesQuery the size limit of a response; 0 for no limit
      * @param maxSearchDuration zero for {@code query_frontend.search.max_duration}
      * @param maxMetricsDuration zero for {@code query_frontend.metrics.max_duration}
      * @param metricsExtrapolate the default of the hint {@code extrapolate}
@@ -72,12 +72,12 @@ public record OverrideLimits(
     }
 
     /**
-     * What becomes of blocks.
+     * A tenant's settings for compaction and retention.
      *
      * @param blockRetention zero for the worker's
      * @param compactionWindow zero for the scheduler's
      * @param compactionDisabled also stops retention
-     * @param maxBytes of all its blocks; 0 for no limit
+     * @param maxBytes the limit on the size of all the tenant's blocks; 0 for no limit
      * @param traceRetention for how long some traces are kept; the first one counts that finds a
      *     trace
      */
@@ -91,7 +91,7 @@ public record OverrideLimits(
     }
 
     /**
-     * For how long traces are kept that a query finds.
+     * The retention of the traces that match a query.
      *
      * @param query TraceQL that finds spans
      * @param retention zero for ever
@@ -101,7 +101,7 @@ public record OverrideLimits(
     }
 
     /**
-     * Metrics from spans.
+     * A tenant's settings for the metrics-generator.
      *
      * @param processors names of what is on
      * @param maxActiveSeries 0 for no limit
@@ -135,7 +135,7 @@ public record OverrideLimits(
         }
     }
 
-    /** What replaces the settings of processors. Empty lists and absent values replace nothing. */
+    /** Overrides of the processors' settings. Empty lists and absent values override nothing. */
     public record Processor(
             ServiceGraphs serviceGraphs, SpanMetrics spanMetrics, HostInfo hostInfo) {
 
@@ -177,7 +177,7 @@ public record OverrideLimits(
     }
 
     /**
-     * What holds everywhere.
+     * The limits that all components apply.
      *
      * @param maxBytesPerTrace 0 for no limit
      */
@@ -186,7 +186,7 @@ public record OverrideLimits(
     }
 
     /**
-     * How blocks are written.
+     * A tenant's settings for writing blocks.
      *
      * @param parquetDedicatedColumns empty for {@code storage.trace.block}'s
      */
@@ -195,7 +195,7 @@ public record OverrideLimits(
     }
 
     /**
-     * Whom bytes are counted for.
+     * The attributes by which the usage tracker counts a tenant's ingested bytes.
      *
      * @param maxCardinality 0 for the distributor's
      * @param dimensions attribute to label
@@ -205,7 +205,7 @@ public record OverrideLimits(
     }
 
     /**
-     * Pinned traces. A limit of 0 turns pinning off.
+     * The limits on pinned traces. A limit of 0 turns pinning off.
      *
      * @param allowReadRole whether the role {@code read} may pin and unpin, besides {@code admin}
      */

@@ -17,11 +17,11 @@ public record PeersConfig(
         String advertiseAddress,
         Duration heartbeatTimeout) {
 
-    /** Where spans are durable before they are in a stored block. */
+    /** Where a replica keeps its write-ahead log. */
     public enum Log {
         /** The write-ahead log on the instance's disk. */
         LOCAL,
-        /** The object store. */
+        /** The log is in the object store. */
         BUCKET
     }
 }

@@ -15,7 +15,7 @@ public record QuerierConfig(
         FrontendWorker frontendWorker) {
 
     /**
-     * A kind of job.
+     * The settings of one kind of query job.
      *
      * @param queryTimeout the longest that live-stores are waited for; zero for no limit
      */
@@ -24,7 +24,7 @@ public record QuerierConfig(
     }
 
     /**
-     * Which live-stores are asked.
+     * How a querier chooses among the live-stores of a partition.
      *
      * @param minimizeRequests whether one of a partition is asked, rather than all at once
      * @param hedgingDelay after which the next one is asked as well; zero for never
@@ -36,7 +36,7 @@ public record QuerierConfig(
     }
 
     /**
-     * Where jobs come from.
+     * How a querier connects to the query-frontends from which it pulls jobs.
      *
      * @param frontendAddress host:port, all of whose addresses are used, or several of them with
      *     commas between; "" in a single process

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param maxOutstandingPerTenant queries of a tenant that may run or wait; more get status 429
  * @param maxRetries attempts of a job in all
- * @param apiTimeout of a request; zero for none
+ * @param apiTimeout the timeout of a request; zero for none
  * @param urlDenyList regular expressions (RE2); a request whose URL matches one is refused
  * @param maxGrpcStreamingPacketSize bytes from which a streamed answer is split; 0 for never
  * @param queryEndCutoff how close to now a query may end
@@ -31,9 +31,9 @@ public record QueryFrontendConfig(
         Optional<CorsConfig> cors) {
 
     /**
-     * Search and tags.
+     * The settings of searches and tag queries.
      *
-     * @param concurrentJobs of a query
+     * @param concurrentJobs the most jobs that one query runs at a time
      * @param maxResultLimit the most results a client may ask for; 0 for no limit
      * @param maxDuration the longest time range; zero for no limit
      * @param queryBackendAfter the time before now that a request without a range covers
@@ -57,7 +57,7 @@ public record QueryFrontendConfig(
     }
 
     /**
-     * What counts as within the objective; zero for no such condition.
+     * The thresholds of a service level objective; zero disables a threshold.
      *
      * @param throughputBytesSlo bytes a second
      */
@@ -66,7 +66,7 @@ public record QueryFrontendConfig(
     }
 
     /**
-     * Trace by id.
+     * The settings of trace lookups by ID.
      *
      * @param concurrentShards 0 for all at once
      * @param blocksPerShard blocks looked into by one job; 0 to cut the id space instead
@@ -80,10 +80,10 @@ public record QueryFrontendConfig(
     }
 
     /**
-     * TraceQL metrics.
+     * The settings of TraceQL metrics queries.
      *
      * @param maxDuration the longest time range; zero for no limit
-     * @param maxExemplars of an answer
+     * @param maxExemplars the most exemplars in a response
      * @param maxResponseSeries 0 for no limit
      * @param maxIntervals steps of a range query
      */

@@ -61,7 +61,7 @@ public record ReceiversConfig(
     /** The protocols that are on. */
     public record Protocols(Optional<Grpc> grpc, Optional<OtlpHttp> http) {}
 
-    /** OTLP over HTTP. */
+    /** The settings of the OTLP/HTTP receiver. */
     public record OtlpHttp(@Inline Http server, String tracesUrlPath, String logsUrlPath) {
 
         /** The path that spans are posted to; it begins with a slash. */
@@ -93,10 +93,10 @@ public record ReceiversConfig(
     public record Zipkin(@Inline Http server, boolean parseStringTags) {}
 
     /**
-     * A UDP socket.
+     * The settings of a receiver's UDP socket.
      *
      * @param endpoint host:port; no host for all interfaces
-     * @param tenant of all datagrams; "" if it is not set
+     * @param tenant the tenant of all datagrams; "" if it is not set
      * @param queueSize datagrams that may wait for a worker
      * @param maxPacketSize bytes
      * @param socketBufferSize bytes; 0 for the system's default
@@ -110,11 +110,11 @@ public record ReceiversConfig(
             int socketBufferSize) {}
 
     /**
-     * A gRPC server.
+     * The settings of a receiver's gRPC server.
      *
      * @param endpoint host:port; no host for all interfaces
      * @param maxRecvMsgSizeMib 0 for the default, {@value #DEFAULT_MAX_RECV_MIB}
-     * @param maxConcurrentStreams of a connection; 0 for no limit
+     * @param maxConcurrentStreams the most streams of one connection; 0 for no limit
      */
     public record Grpc(
             String endpoint,
@@ -123,7 +123,7 @@ public record ReceiversConfig(
             int maxConcurrentStreams,
             Optional<Keepalive> keepalive) {
 
-        /** What the specification of OTLP recommends for a server. */
+        /** The default size limit of a message, as the OTLP specification recommends it. */
         private static final int DEFAULT_MAX_RECV_MIB = 64;
 
         /** The largest message that is taken, in bytes. */
@@ -133,7 +133,7 @@ public record ReceiversConfig(
     }
 
     /**
-     * An HTTP server.
+     * The settings of a receiver's HTTP server.
      *
      * @param endpoint host:port; no host for all interfaces
      * @param maxRequestBodySize bytes, after decompression; 0 for the default
@@ -190,7 +190,7 @@ public record ReceiversConfig(
     /** Keep-alive pings, and limits on the life of connections. */
     public record Keepalive(Optional<ServerParameters> serverParameters) {}
 
-    /** Zero stands for the library's default. */
+    /** The keepalive settings of a gRPC server. Zero selects the library's default. */
     public record ServerParameters(
             Duration maxConnectionIdle,
             Duration maxConnectionAge,

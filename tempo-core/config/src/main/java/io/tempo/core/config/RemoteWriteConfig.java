@@ -66,7 +66,7 @@ public record RemoteWriteConfig(
     }
 
     /**
-     * A forward proxy.
+     * The settings of a forward proxy.
      *
      * @param proxyUrl may contain a password
      * @param noProxy hosts, domains and CIDR ranges that are reached directly, with commas
@@ -89,10 +89,10 @@ public record RemoteWriteConfig(
     }
 
     /**
-     * How samples are sent.
+     * The settings for batching and retrying samples.
      *
      * @param maxShards requests at the same time
-     * @param maxSamplesPerSend in a request
+     * @param maxSamplesPerSend the most samples in one request
      * @param sampleAgeLimit older samples are not sent; zero for no limit
      */
     public record Queue(

@@ -54,7 +54,7 @@ public record StorageConfig(Trace trace) {
     }
 
     /**
-     * Blocks as files.
+     * The settings of the local storage backend.
      *
      * @param path the directory of all tenants
      */

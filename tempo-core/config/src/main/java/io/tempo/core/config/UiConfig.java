@@ -3,13 +3,13 @@ package io.tempo.core.config;
 import java.util.List;
 
 /**
- * Block {@code ui}: the web UI.
+ * The configuration block {@code ui}, which has the settings of the web UI.
  *
  * @param enabled whether it is served
  * @param externalUrl what precedes {@code /ui/} in the address that users open; "" if not set
  * @param frameAncestors origins of pages that may show it in a frame, besides its own
  * @param links from a span to other tools, such as its logs
- * @param queries that all users find beside their saved ones
+ * @param queries the queries that all users see next to their saved ones
  */
 public record UiConfig(
         boolean enabled,

@@ -31,7 +31,7 @@ public record UserOverridesConfig(boolean enabled, Duration pollInterval, Client
             return "overrides.user_configurable_overrides.client";
         }
 
-        /** Only defined if {@link #backend} is set. */
+        /** Returns the kind of storage backend; only defined if {@link #backend} is set. */
         @Override
         public StorageBackend kind() {
             return StorageBackend.valueOf(backend().toUpperCase(Locale.ROOT));

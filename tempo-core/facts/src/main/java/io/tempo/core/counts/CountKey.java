@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
  *
  * @param service the full name of the service. Like {@code operation}, it is "" for traces and
  *     requests
- * @param error for an {@link Kind#ERROR}, a hash of all that identifies the error except its
+ * @param error for a {@link Kind#ERROR}, a hash of all that identifies the error except its
  *     message; otherwise 0
- * @param message for an {@link Kind#ERROR}, a hash of its message, with placeholders for ids and
+ * @param message for a {@link Kind#ERROR}, a hash of its message, with placeholders for ids and
  *     numbers; otherwise 0
  * @param variant for a {@link Kind#REQUEST}, the flags {@link #ROOTLESS} and {@link #UNSURE}
  * @param adjustedCount the sampling weight: 10 if only one in ten was stored or read, and 1 without
@@ -51,7 +51,9 @@ public record CountKey(
      */
     public static final int UNSURE = 2;
 
-    /** What kind of thing is counted. The order of the constants is part of the stored format. */
+    /**
+     * The kind of thing that is counted. The order of the constants is part of the stored format.
+     */
     public enum Kind {
         /**
          * Traces. In the counts that blocks store, a trace counts once for each block that has

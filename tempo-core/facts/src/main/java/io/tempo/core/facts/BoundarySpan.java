@@ -33,7 +33,10 @@ public record BoundarySpan(
         return ofParent(traces, row, chunk, span, -1);
     }
 
-    /** Likewise, with the index of its own parent among the spans of the trace, or -1. */
+    /**
+     * Creates the boundary span of a parent, with the index of its own parent among the trace's
+     * spans, or -1.
+     */
     public static BoundarySpan ofParent(
             TraceFacts traces, int row, SpanFacts chunk, int span, int parent) {
         return new BoundarySpan(

@@ -18,7 +18,10 @@ public final class ErrorBursts {
     /** A block is in a burst if it has this many times the expected traces with an error. */
     private static final double FACTOR = 3;
 
-    /** It also needs this Poisson log-likelihood ratio, which chance gives to one in millions. */
+    /**
+     * The Poisson log-likelihood ratio that a burst must also reach. Chance gives it to one block
+     * in millions.
+     */
     private static final double MIN_SCORE = 15;
 
     private final CountKey[] errors;

@@ -30,7 +30,7 @@ final class HealthCheckDetector {
     private static final String OTHER = "other";
     private static final int MAX_PROXY_SPANS = 16;
 
-    /** What the name of an operation says. */
+    /** The classification of an operation by its name alone. */
     private enum Name {
         HEALTH_RPC,
         PROBE,

@@ -36,8 +36,8 @@ public record RouteSeriesKey(
         boolean isProbe) {
 
     /**
-     * What a series counts, and which duration it measures. The order of the constants is part of
-     * the stored format.
+     * The kind of a series, which says what it counts and which duration it measures. The order of
+     * the constants is part of the stored format.
      */
     public enum Kind {
         /** The requests to the route, with their duration. */
@@ -112,7 +112,7 @@ public record RouteSeriesKey(
         SHORT(""),
         /** The series counts RPCs that lasted for minutes, or upgraded HTTP connections. */
         LONG("~long"),
-        /** As {@link #LONG}, and the error is a deadline or a cancellation. */
+        /** Like {@link #LONG}, where the error is an exceeded deadline or a cancellation. */
         EXPIRED("~expired");
 
         private final String mark;

@@ -17,7 +17,7 @@ import java.util.Set;
  * Reads the span facts of one row group, and keeps those of {@linkplain RowSelection#areSparse
  * sparse} traces in the block's cache. The requests of a UI page want similar but unequal sets of
  * one customer's traces. So the cache has the traces of the latest reads, and only the others are
- * read. For one thread.
+ * read. Not thread-safe.
  *
  * @param file the reader's view of the block
  * @param key tells the row group and its index from the block's others
@@ -36,11 +36,11 @@ public record SelectedSpanFacts(RowGroupFacts facts, ParquetFile file, Object ke
         }
     }
 
-    /** What is cached of one page, the newest first. */
+    /** The cached pieces of one page, the newest first. */
     private record Pieces(List<Piece> list) {}
 
     /**
-     * As {@link RowGroupFacts#readSpans}.
+     * Implements {@link RowGroupFacts#readSpans}.
      *
      * @throws IOException if the index is missing or damaged
      */

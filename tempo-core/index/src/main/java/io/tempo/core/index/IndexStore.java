@@ -78,7 +78,9 @@ public final class IndexStore {
                     FOLDER + "[^/]+/[-+\\d]+-" + ObjectStore.UUID_REGEX + "\\" + DAY_SUFFIX);
     private static final int CONCURRENT_READS = 16;
 
-    /** For the dictionaries and page indexes of the one row group that is being indexed. */
+    /**
+     * The cache for the dictionaries and page indexes of the one row group that is being indexed.
+     */
     private static final long ROW_GROUP_CACHE_BYTES = 16 << 20;
 
     /** A smaller block is scanned about as fast as its index is read. */
@@ -90,7 +92,9 @@ public final class IndexStore {
     /** A group adds at most 3% to the store. The rest of that is for its head. */
     private static final double GROUP_SHARE = 0.0295;
 
-    /** What a member adds to the head, the summary and the times of a day file, at most. */
+    /**
+     * The most bytes that one block adds to the header, the summary and the times of a day file.
+     */
     private static final int MEMBER_TAIL_BYTES = 1500;
 
     /** A member of a day file, with the locations of its pages, in an open file. */
@@ -178,8 +182,9 @@ public final class IndexStore {
     // ---- writing ----
 
     /**
-     * Whether a block gets its index from whoever writes it: if it is large enough, or if a wrong
-     * clock has stretched its time range over days, so that queries of all these would scan it.
+     * Returns whether a block's writer also builds its index. That is so if the block is large
+     * enough, or if a wrong clock has stretched its time range over days, so that queries of all
+     * these days would scan it.
      */
     public static boolean isIndexedEarly(BlockMeta meta) {
         return meta.size() >= LEAST_EARLY_BYTES
@@ -379,7 +384,7 @@ public final class IndexStore {
         cache.forget(Set.of(damage.key()));
     }
 
-    /** Deletes a file for good; fine if it is gone already. */
+    /** Deletes a file permanently; does nothing if it is already gone. */
     public void delete(IndexEntry entry) throws IOException {
         objects.purge(entry.key());
         cache.forget(Set.of(entry.key()));
@@ -516,7 +521,7 @@ public final class IndexStore {
         return catalogs.read(tenant.value(), folder(tenant.value()) + CATALOG);
     }
 
-    /** As {@link #catalog}, but does without a catalog instead of waiting for a hanging store. */
+    /** Returns the {@link #catalog}, or an empty one instead of waiting for a hanging store. */
     public IndexCatalog catalogIfPrompt(TenantId tenant) {
         return catalogs.get(tenant.value(), folder(tenant.value()) + CATALOG, false);
     }
@@ -611,7 +616,10 @@ public final class IndexStore {
                 : tail;
     }
 
-    /** So many bytes that one read gets what a lookup needs to choose its page. */
+    /**
+     * Returns the length of a file's first read, which must include all that a lookup needs to
+     * choose its page.
+     */
     private static int tailBytes(IndexEntry entry) {
         return IndexFile.TAIL_BYTES
                 + (entry.isDayFile() ? MEMBER_TAIL_BYTES * entry.blocks().size() : 0);

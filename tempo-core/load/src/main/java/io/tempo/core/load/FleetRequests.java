@@ -23,7 +23,10 @@ final class FleetRequests extends RequestWriter {
         super(seed);
     }
 
-    /** 0 for the pod that is called last, {@code HOPS - 1} for the root. */
+    /**
+     * Returns a request's position in its call chain: 0 for the pod that is called last, {@code
+     * HOPS - 1} for the root.
+     */
     private static int hop(long number) {
         return (int) (number % HOPS);
     }

@@ -18,7 +18,7 @@ public final class FleetSpans {
     public static final int PODS = 300;
     private static final int PODS_PER_SERVICE = 10;
 
-    /** What a span does. */
+    /** The role of a span in a request. */
     public enum Role {
         HANDLER,
         CALL,

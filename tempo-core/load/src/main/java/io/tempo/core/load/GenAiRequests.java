@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Conversations with a language model, 100 at a time and of twelve turns each. A request has one
- * turn, with a prompt and a completion of 2 to 100 kB; the last one also has the root span. The
- * texts are random words with the frequencies of a language.
+ * Generates the traces of conversations with a language model, 100 at a time and of twelve turns
+ * each. A request has one turn, with a prompt and a completion of 2 to 100 kB; the last one also
+ * has the root span. The texts are random words with the frequencies of a language.
  */
 final class GenAiRequests extends RequestWriter {
 

@@ -5,8 +5,8 @@ import static io.tempo.core.load.LoadTemplate.SERVICES;
 import static io.tempo.core.load.LoadTemplate.SPAN_KIND_SERVER;
 
 /**
- * Instrumentation that puts ids where they do not belong: each span has its own name, and five of
- * 100,000 attribute keys. A request has ten traces of ten spans.
+ * Generates high-cardinality traffic, as from instrumentation that puts IDs into names: each span
+ * has its own name, and five of 100,000 attribute keys. A request has ten traces of ten spans.
  */
 final class HighCardinalityRequests extends RequestWriter {
 

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.zip.GZIPOutputStream;
 
-/** A request as it is sent. */
+/** One encoded export request of the load generator, ready to send. */
 public final class LoadRequest {
 
     private final String tenant;
@@ -15,7 +15,7 @@ public final class LoadRequest {
     private final int spans;
 
     /**
-     * Makes a request of a source for the current time.
+     * Creates a source's request with this number, at the current time.
      *
      * @param tenant value of X-Scope-OrgID; null for none
      * @param compressed whether the body is compressed with gzip
@@ -39,7 +39,7 @@ public final class LoadRequest {
         return compressed.toByteArray();
     }
 
-    /** Null for none. */
+    /** Returns the request's tenant; null for none. */
     public String tenant() {
         return tenant;
     }

@@ -3,7 +3,10 @@ package io.tempo.core.load;
 import static io.tempo.core.load.LoadTemplate.OBJECTS;
 import static io.tempo.core.load.LoadTemplate.SPAN_KIND_INTERNAL;
 
-/** Twelve batch jobs, each one trace that never ends. A request has 100 spans of one of them. */
+/**
+ * Generates the spans of twelve batch jobs, each of which is one trace that never ends. A request
+ * has 100 spans of one of them.
+ */
 final class LongTraceRequests extends RequestWriter {
 
     private static final int TRACES = 12;

@@ -1,9 +1,9 @@
 package io.tempo.core.load;
 
 /**
- * A numbered sequence of OTLP export requests. A request follows from the source's seed, its number
- * and its time alone, so several threads with a source each can share one sequence. No two spans of
- * a sequence have the same trace id and span id. Not thread-safe.
+ * Generates a numbered sequence of OTLP export requests. A request depends only on the source's
+ * seed, its number and its time, so several threads with a source each can share one sequence. No
+ * two spans of a sequence have the same trace ID and span ID. Not thread-safe.
  */
 public interface RequestSource {
 

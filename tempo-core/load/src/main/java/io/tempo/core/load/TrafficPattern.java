@@ -52,7 +52,7 @@ public enum TrafficPattern {
      * The tenant of a request.
      *
      * @param name the tenant, or for {@link #TENANTS} the prefix of all; null for none
-     * @param tenants how many {@link #TENANTS} has
+     * @param tenants the number of tenants in the pattern {@link #TENANTS}
      * @return null for none
      */
     public String tenant(String name, long request, int tenants) {

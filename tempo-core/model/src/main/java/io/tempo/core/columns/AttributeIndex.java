@@ -4,15 +4,18 @@ import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.ValueType;
 
 /**
- * The attributes of some owners in memory, sorted by key. With it, reading all keys costs time and
- * memory in proportion to the attributes, not to keys times owners. Immutable.
+ * Sorts the in-memory attributes of spans, resources or other owners by key. Reading all keys then
+ * costs time and memory in proportion to the attributes, not to keys times owners. Immutable.
  */
 final class AttributeIndex {
 
     private final SpanColumns columns;
     private final AttributeColumns attributes;
 
-    /** By string id of a key: its first place in the arrays below. The next key's is its end. */
+    /**
+     * For each key's string ID, its first position in the arrays below. It ends where the next key
+     * begins.
+     */
     private final int[] keyStart;
 
     /** Ascending within a key. */

@@ -1,7 +1,7 @@
 package io.tempo.core.columns;
 
 /**
- * A range that holds all numbers of a column. Its ends need not occur in the column.
+ * Inclusive lower and upper bounds of a column's numbers. The bounds need not occur in the column.
  *
  * @param min included
  * @param max included; not less than {@code min}

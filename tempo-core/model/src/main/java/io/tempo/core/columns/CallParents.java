@@ -6,10 +6,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The parent of each span as the calls went. In Zipkin's model, a server span has the id and the
- * parent id of its client span. Tempo's nested sets, and so {@link ParentResolver}, make the two
- * siblings; here the server is the client's child. Span ids are read only if some trace has a
- * client and a server as siblings.
+ * Finds each span's parent in the order of the actual calls. In Zipkin's model, a server span has
+ * the ID and the parent ID of its client span. Tempo's nested sets, and so {@link ParentResolver},
+ * make the two siblings; here the server is the client's child. Span IDs are read only if some
+ * trace has a client and a server as siblings.
  */
 public final class CallParents {
 
@@ -44,7 +44,10 @@ public final class CallParents {
         return table.derived(CallParents.class, () -> new CallParents(table)).parents;
     }
 
-    /** A server that was told no parent id is a second span without a parent. */
+    /**
+     * Returns whether a trace may have spans that share an ID. A server that received no parent ID
+     * shows up as a second root.
+     */
     private boolean mayShareIds(int from, int to, byte[] children) {
         int tops = 0;
         boolean hasTopServer = false;

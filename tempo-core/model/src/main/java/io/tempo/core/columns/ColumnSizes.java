@@ -3,9 +3,9 @@ package io.tempo.core.columns;
 /**
  * The lengths of the large arrays of a {@link SpanColumnsBuilder}: their used or planned capacity.
  *
- * @param attributes of all spans together
+ * @param attributes the attributes of all spans together
  * @param strings distinct ones
- * @param stringBytes of these together
+ * @param stringBytes the total size of the strings
  */
 public record ColumnSizes(int spans, int attributes, int strings, int stringBytes) {
 
@@ -15,7 +15,7 @@ public record ColumnSizes(int spans, int attributes, int strings, int stringByte
     static final long SPAN_BYTES = 86;
     static final long ATTRIBUTE_BYTES = 13;
 
-    /** An offset, and two to four slots of the hash table. */
+    /** The overhead per string: an offset, and two to four slots of the hash table. */
     private static final long STRING_BYTES = 28;
 
     /** Approximate heap bytes of arrays of these lengths. */

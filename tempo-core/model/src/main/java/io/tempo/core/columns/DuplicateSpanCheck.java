@@ -4,8 +4,9 @@ import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.ValueType;
 
 /**
- * Tells a span that was sent twice from a second part of a span, which has the same id and kind but
- * other content. Only called for spans whose id and kind are equal, so it need not be fast.
+ * Distinguishes a span that was sent twice from a second part of a span, which has the same ID and
+ * kind but other content. It is called only for spans whose ID and kind are equal, so it need not
+ * be fast.
  */
 final class DuplicateSpanCheck {
 

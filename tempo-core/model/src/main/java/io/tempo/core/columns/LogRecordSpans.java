@@ -12,11 +12,11 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * Tells the spans that carry an exception from a log record. A record arrives apart from its span,
- * so it is stored as a child of that span, with one {@code exception} event and no duration. Such a
- * child stands for no work: it is no request, call or operation. Its status is ok, since a logged
- * exception does not say that anything failed. Queries and indexes read tables through {@link
- * TableWithoutLogs}, which hides these spans.
+ * Recognizes the spans that store an exception from a log record. A record arrives separately from
+ * its span, so it is stored as a child of that span, with one {@code exception} event and no
+ * duration. Such a child represents no work, and does not count as a request, call or operation.
+ * Its status is ok, since a logged exception does not mean that anything failed. Queries and
+ * indexes read tables through {@link TableWithoutLogs}, which hides these spans.
  */
 public final class LogRecordSpans {
 

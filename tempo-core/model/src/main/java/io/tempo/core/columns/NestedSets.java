@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * The tree numbers of spans: left and right number of a nested set, the parent's left number, and
- * the number of direct children. Indexed by position in a {@link TraceLayout} or a {@link
+ * The nested set numbering of spans: each span's left and right number, its parent's left number,
+ * and its number of direct children. Indexed by position in a {@link TraceLayout} or a {@link
  * TraceTable}. Immutable; thread-safe.
  *
  * <p>A trace's roots are the spans without a parent id. A span's parent is the span with that id;
@@ -67,8 +67,8 @@ public final class NestedSets {
      *
      * @param traceSpanStart first span of each trace, and one more
      * @param ids a span id each
-     * @param parentIds likewise; 0 for none
-     * @param kinds likewise, as OTLP numbers them
+     * @param parentIds each span's parent ID; 0 for none
+     * @param kinds each span's kind, as OTLP numbers them
      */
     public static NestedSets of(int[] traceSpanStart, long[] ids, long[] parentIds, int[] kinds) {
         int traces = traceSpanStart.length - 1;
@@ -121,11 +121,11 @@ public final class NestedSets {
         private final int[] parent;
         private final int[] childCount;
 
-        // Of the trace that is looked at, by place in the trace.
+        // The following arrays describe the current trace, indexed by a span's position in it.
 
         final long[] id;
 
-        /** 0 for none. */
+        /** Each span's parent ID; 0 for none. */
         final long[] parentId;
 
         final int[] kind;

@@ -11,13 +11,13 @@ import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * The tree of a trace. A client and a server that share one id, as Zipkin's do, are parent and
- * child; children of that id belong to the server, unless they are servers themselves. There are no
- * cycles. Immutable.
+ * The parent of each span of a trace. A client and a server that share one ID, as Zipkin's do, are
+ * parent and child; children of that ID belong to the server, unless they are servers themselves.
+ * There are no cycles. Immutable.
  */
 public final class SpanParents {
 
-    /** A span without a parent. */
+    /** The parent of a span that has none. */
     public static final int NONE = -1;
 
     private static final int SERVER = 2;
@@ -27,7 +27,7 @@ public final class SpanParents {
     private final long[] kinds;
     private final int[] parents;
 
-    /** Of the spans, then of absent parents. */
+    /** The IDs of the spans, followed by those of missing parents. */
     private long[] ids;
 
     private int idCount;
@@ -49,7 +49,7 @@ public final class SpanParents {
      * The tree of the first {@code spans} entries of some columns.
      *
      * @param parentIds 0 for none
-     * @param kinds as OTLP numbers them
+     * @param kinds each span's kind, as OTLP numbers them
      */
     public static SpanParents of(int spans, long[] ids, long[] parentIds, long[] kinds) {
         SpanParents tree = new SpanParents(spans, ids, kinds);
@@ -140,7 +140,7 @@ public final class SpanParents {
     }
 
     /**
-     * The first with an id.
+     * Returns the first span with an ID.
      *
      * @param kind only of this kind; -1 for all
      */

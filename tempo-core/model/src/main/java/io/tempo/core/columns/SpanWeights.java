@@ -90,8 +90,8 @@ public final class SpanWeights {
     }
 
     /**
-     * As {@link #of}, but a whole number if the trace state has a random value. That value decides
-     * the rounding, so sums stay unbiased.
+     * Returns a span's weight like {@link #of}, but as a whole number if the trace state has a
+     * random value. That value decides the rounding, so sums stay unbiased.
      */
     public double rounded(int span) {
         double weight = ofState(span, 1);

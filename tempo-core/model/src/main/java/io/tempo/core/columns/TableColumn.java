@@ -2,7 +2,7 @@ package io.tempo.core.columns;
 
 import io.tempo.core.model.AttributeScope;
 
-/** Something that a query reads of a {@link TraceTable}; see {@link TraceTable#readAhead}. */
+/** A column that a query reads from a {@link TraceTable}; see {@link TraceTable#readAhead}. */
 public sealed interface TableColumn
         permits TraceTable.NumberField,
                 TraceTable.StringField,
@@ -12,7 +12,7 @@ public sealed interface TableColumn
                 TableColumn.AllAttributes,
                 TableColumn.CoarseStarts {
 
-    /** What is neither a column of numbers nor one of text. */
+    /** The parts of a table that are neither numeric nor text columns. */
     enum Derived implements TableColumn {
         /** Which spans belong to which trace, resource and scope. */
         STRUCTURE,

@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * A stored table as queries and indexes see it: its {@linkplain LogRecordSpans log records} are no
- * spans, and add nothing to a trace's times, tree and counts. Traces, resources and scopes keep
- * their numbers, so a trace that has only records has no spans. A table without records needs no
- * such view. Columns are read on first use. Not thread-safe.
+ * A view of a stored table that hides its {@linkplain LogRecordSpans log records}, for queries and
+ * indexes. The records do not count as spans, and add nothing to a trace's times, tree and counts.
+ * Traces, resources and scopes keep their numbers, so a trace that has only records has no spans. A
+ * table without records needs no such view. Columns are read on first use. Not thread-safe.
  *
  * <p>Log records are visible only in these cases:
  *
@@ -58,7 +58,7 @@ public final class TableWithoutLogs implements TraceTable {
             new EnumMap<>(AttributeScope.class);
     private final Map<Class<?>, Object> derived = new HashMap<>();
 
-    /** By their rows in the stored table. */
+    /** The log records, by their rows in the stored table. */
     private BitSet records;
 
     private int[] spanResource;
@@ -70,14 +70,17 @@ public final class TableWithoutLogs implements TraceTable {
         this.keepsRecords = keepsRecords;
     }
 
-    /** A table without its log records. Returns a view, or a table without records, as it is. */
+    /**
+     * Returns a view of a table without its log records. A table that is already such a view, or
+     * has no records, is returned unchanged.
+     */
     public static TraceTable of(TraceTable table) {
         return of(table, false);
     }
 
     /**
-     * As {@link #of}, but the records keep their rows, for a query that asks for them. They still
-     * count for no trace's duration and services, and for no span's children.
+     * Returns a view like {@link #of}, but the records keep their rows, for a query that asks for
+     * them. They still do not count towards a trace's duration and services, or a span's children.
      */
     public static TraceTable withRecords(TraceTable table) {
         return of(table, true);
@@ -301,7 +304,10 @@ public final class TableWithoutLogs implements TraceTable {
         };
     }
 
-    /** A trace that has only records keeps their times. */
+    /**
+     * Computes the traces' times without their log records. A trace that has only records keeps
+     * their times.
+     */
     private long[] traceTimes(NumberField field) {
         stored.readAhead(List.of(field, NumberField.SPAN_START, NumberField.SPAN_DURATION));
         long[] times = stored.numbers(field).clone();
@@ -405,7 +411,7 @@ public final class TableWithoutLogs implements TraceTable {
 
     @Override
     public <T> T derived(Class<T> type, Supplier<T> compute) {
-        // Not computeIfAbsent: one value may need another.
+        // computeIfAbsent would fail, because computing one value may need another.
         if (!derived.containsKey(type)) {
             derived.put(type, compute.get());
         }

@@ -68,7 +68,7 @@ public final class TraceIdTable {
         return size - 1;
     }
 
-    /** Gives an ID a lower number. The table is unusable until {@link #truncate} is called. */
+    /** Renumbers an ID downwards. The table is unusable until {@link #truncate} is called. */
     public void move(int from, int to) {
         high[to] = high[from];
         low[to] = low[from];

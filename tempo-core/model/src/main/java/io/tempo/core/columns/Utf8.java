@@ -2,7 +2,7 @@ package io.tempo.core.columns;
 
 import java.nio.charset.StandardCharsets;
 
-/** UTF-8 in byte arrays. */
+/** Helpers for UTF-8 text in byte arrays. */
 public final class Utf8 {
 
     private Utf8() {}

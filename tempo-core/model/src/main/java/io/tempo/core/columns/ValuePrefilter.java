@@ -7,20 +7,21 @@ import io.tempo.core.regex.RequiredText;
 import java.util.OptionalDouble;
 
 /**
- * A cheap test for wanted values; see {@link TraceTable#tracesWith}.
+ * A cheap test that rules out attribute values that cannot match; see {@link
+ * TraceTable#tracesWith}.
  *
- * @param text what a wanted text contains
- * @param maxBytes of a wanted text
+ * @param text the text that a matching value must contain
+ * @param maxBytes the maximum length of a matching text
  * @param number a wanted integer or float; empty if no number is wanted
  */
 public record ValuePrefilter(RequiredText text, int maxBytes, OptionalDouble number) {
 
-    /** For texts of any length. */
+    /** Creates a prefilter for texts of any length. */
     public ValuePrefilter(RequiredText text, OptionalDouble number) {
         this(text, Integer.MAX_VALUE, number);
     }
 
-    /** For one text, which is not empty. */
+    /** Creates a prefilter for exactly one non-empty text. */
     public static ValuePrefilter equalTo(String text) {
         return new ValuePrefilter(
                 RequiredText.literal(text), text.getBytes(UTF_8).length, OptionalDouble.empty());

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Operations on a folder with all that is below it. */
+/** Recursive operations on a folder and its contents. */
 public final class FileTrees {
 
     private FileTrees() {}
@@ -38,7 +38,7 @@ public final class FileTrees {
         try {
             Files.deleteIfExists(path);
         } catch (DirectoryNotEmptyException e) {
-            // It has files that are wanted.
+            // The folder still has files that must stay.
         }
     }
 

@@ -7,20 +7,23 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.Map;
 
 /**
- * Shared instances of Jackson. Thread-safe; nobody may change the settings. A parser that needs
- * other limits has a factory of its own.
+ * Shared instances of Jackson. They are thread-safe, and must not be reconfigured. A parser that
+ * needs other limits has its own factory.
  */
 public final class Json {
 
-    /** For streaming parsers and generators. */
+    /** The factory for streaming parsers and generators. */
     public static final JsonFactory FACTORY = new JsonFactory();
 
-    /** For trees. */
+    /** The mapper for JSON trees. */
     public static final JsonMapper MAPPER = new JsonMapper();
 
     private Json() {}
 
-    /** As {@link JsonNode#path(String)}, but ignores case as Go does, on which its clients rely. */
+    /**
+     * Looks up a field like {@link JsonNode#path(String)}, but ignores case, which Go clients rely
+     * on.
+     */
     public static JsonNode pathIgnoringCase(JsonNode object, String key) {
         if (!object.has(key)) {
             for (Map.Entry<String, JsonNode> field : object.properties()) {

@@ -8,7 +8,7 @@ import io.tempo.core.tasks.RateLimitedLogger;
  * Checks a {@link MemoryPool} against the real heap, since estimates always miss something. If a
  * collection leaves the old generation nearly full, the breaker trips: caches are emptied and scans
  * get no memory. After each further collection that leaves it full, queries {@linkplain
- * QueryMemory#relieve give way}. For one thread.
+ * QueryMemory#relieve give way}. Not thread-safe.
  *
  * <p>Scans can also make garbage faster than a concurrent collector frees it, which would end in a
  * full collection. So they run one at a time while the old generation is over 85% full.
@@ -19,10 +19,13 @@ import io.tempo.core.tasks.RateLimitedLogger;
  */
 public final class HeapCircuitBreaker {
 
-    /** Of the old generation. */
+    /** The share of the old generation, after a collection, at which the heap counts as full. */
     private static final double FULL = 0.92;
 
-    /** Of the old generation, with garbage. G1 has begun to mark before it is so full. */
+    /**
+     * The share of the old generation, including garbage, at which it counts as crowded. G1 starts
+     * marking below this level.
+     */
     private static final double CROWDED = 0.85;
 
     /** Time for a concurrent collector to mark the heap on busy processors. */
@@ -53,7 +56,7 @@ public final class HeapCircuitBreaker {
     private long pausedBeforeWindow;
 
     /**
-     * A breaker that has not tripped.
+     * Creates a breaker that has not tripped.
      *
      * @param onStall runs when the process has spent a minute almost only in collections
      */
@@ -67,7 +70,7 @@ public final class HeapCircuitBreaker {
     }
 
     /**
-     * Looks at the heap. To be called several times a second.
+     * Checks the heap. Call it several times per second.
      *
      * @param nowMillis monotonic time since the breaker was created
      */
@@ -79,7 +82,8 @@ public final class HeapCircuitBreaker {
             hadRoomMillis = nowMillis;
         }
         if (!pool.isHeapFull()) {
-            // What a concurrent collector has left may be garbage that it is about to find.
+            // The heap that a concurrent collector has not freed yet may be garbage that it is
+            // about to find.
             boolean mayBeMarking = isBehind && nowMillis - hadRoomMillis < MARKING_MILLIS;
             if (!mayBeMarking && isFull() && isFullAfterCollection()) {
                 trip(nowMillis);

@@ -1,6 +1,6 @@
 package io.tempo.core.memory;
 
-/** The real heap, as the garbage collector reports it. */
+/** Reports the actual heap usage, as the garbage collector sees it. */
 public interface HeapMonitor {
 
     /** The heap of this JVM. */

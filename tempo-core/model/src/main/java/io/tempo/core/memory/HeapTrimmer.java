@@ -3,30 +3,42 @@ package io.tempo.core.memory;
 /**
  * Returns unused heap to the operating system while a process has little to do. Collectors keep
  * much free space and garbage, which saves CPU time at high rates but would be a third of a small
- * server's memory. For one thread.
+ * server's memory. Not thread-safe.
  */
 public final class HeapTrimmer {
 
     private static final long WINDOW_MILLIS = 10_000;
 
-    /** What ingest allocates for about 1,000 spans a second. */
+    /**
+     * The allocation rate of a busy process, which ingest reaches at about 1,000 spans per second.
+     */
     private static final long BUSY_BYTES_PER_SECOND = 12 << 20;
 
-    /** More than periodic tasks, probes and scrapes allocate. */
+    /**
+     * The allocation rate of an active process: more than periodic tasks, probes and scrapes cause.
+     */
     private static final long ACTIVE_BYTES_PER_SECOND = 512 << 10;
 
-    /** A pause between two bursts of work is no reason to shrink the heap. */
+    /**
+     * How long a process must be quiet, so that a pause between two bursts does not shrink the
+     * heap.
+     */
     private static final long PAUSE_MILLIS = 30_000;
 
     /** Under a light load, G1 may grow the heap again right after each collection. */
     private static final long COLLECTION_SPACING_MILLIS = 60_000;
 
-    /** Less growth is not worth a full collection, in an idle and in a lightly loaded process. */
+    /**
+     * The heap growth that justifies a full collection, in an idle and in a lightly loaded process.
+     */
     private static final long IDLE_GROWTH_BYTES = 8 << 20;
 
     private static final long ACTIVE_GROWTH_BYTES = 24 << 20;
 
-    /** A fuller heap takes too long to collect. G1 shrinks it by its periodic marking. */
+    /**
+     * The most used heap that is collected explicitly. More would take too long, and G1's periodic
+     * marking shrinks it.
+     */
     private static final long MAX_USED_BYTES = 640 << 20;
 
     private final HeapSize heap;
@@ -41,18 +53,18 @@ public final class HeapTrimmer {
     /** The heap as the operating system sees it. */
     public interface HeapSize {
 
-        /** That of this JVM. */
+        /** Returns the heap of this JVM. */
         static HeapSize ofThisJvm() {
             return new JvmHeapMonitor();
         }
 
-        /** All that has been allocated so far. */
+        /** Returns the total bytes that have been allocated so far. */
         long allocatedBytes();
 
-        /** What the heap has taken from the operating system. */
+        /** Returns the memory that the heap has taken from the operating system. */
         long committedBytes();
 
-        /** How much of that is in use, with garbage. */
+        /** Returns how much of the committed heap is in use, including garbage. */
         long usedBytes();
 
         /** Runs a full collection, which leaves as much free space as usual. */
@@ -62,14 +74,14 @@ public final class HeapTrimmer {
         void shrink();
     }
 
-    /** A trimmer for a process that is still busy with its start. */
+    /** Creates a trimmer for a process that is still starting. */
     public HeapTrimmer(HeapSize heap) {
         this.heap = heap;
         this.allocatedBeforeWindow = heap.allocatedBytes();
     }
 
     /**
-     * Looks at the heap. To be called every few seconds, or more often.
+     * Checks the heap, and trims it if that is due. Call it at least every few seconds.
      *
      * @param nowMillis monotonic time since the trimmer was created
      */

@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The heap bytes of one use, which may always fill its limit. Callers never wait: they refuse the
- * work that gets no memory. Thread-safe.
+ * Tracks the heap bytes of one consumer, which may always use its whole limit. Callers never wait:
+ * they refuse the work that gets no memory. Thread-safe.
  */
 public final class MemoryAccount {
 
@@ -14,12 +14,12 @@ public final class MemoryAccount {
     private final AtomicLong setAside = new AtomicLong();
     private final LongAdder refusals = new LongAdder();
 
-    /** An account outside of any pool; see {@link MemoryPool#account}. */
+    /** Creates an account outside any pool; see {@link MemoryPool#account}. */
     public MemoryAccount(long limitBytes) {
         this.limit = new AtomicLong(limitBytes);
     }
 
-    /** Takes bytes if they are within the limit; false otherwise. */
+    /** Acquires bytes if they fit within the limit; returns false otherwise. */
     public boolean tryAcquire(long bytes) {
         while (true) {
             long now = used.get();
@@ -55,13 +55,17 @@ public final class MemoryAccount {
     }
 
     /**
-     * Takes bytes whatever the limit, for users that keep to it; a negative number releases them.
+     * Acquires bytes without checking the limit, for callers that enforce it themselves. A negative
+     * number releases them.
      */
     public void add(long bytes) {
         used.addAndGet(bytes);
     }
 
-    /** Lowers the limit for good, for a user that counts for itself; returns {@code bytes}. */
+    /**
+     * Lowers the limit permanently, for a consumer that tracks its own usage; returns {@code
+     * bytes}.
+     */
     public long setAside(long bytes) {
         limit.addAndGet(-bytes);
         setAside.addAndGet(bytes);

@@ -1,6 +1,9 @@
 package io.tempo.core.memory;
 
-/** What a query holds memory for. Each category has its own limit in {@link QueryMemory}. */
+/**
+ * The purposes for which a query holds memory. Each category has its own limit in {@link
+ * QueryMemory}.
+ */
 public enum MemoryCategory {
     /** The answer, until the client has received it. */
     ANSWER(0),
@@ -17,7 +20,7 @@ public enum MemoryCategory {
     /** A job that reads traces by id. It is short, and should not wait for scans. */
     LOOKUP(1.0 / 4);
 
-    /** Of the memory for jobs. */
+    /** This category's share of the memory for jobs. */
     final double share;
 
     MemoryCategory(double share) {

@@ -11,16 +11,19 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The heap of a process. Ingest, the metrics-generator and the backend have {@linkplain #account
- * accounts} that they can always fill, {@linkplain QueryMemory queries} get the rest, and caches
- * what is unused then. Thread-safe.
+ * Divides the heap of a process. Ingest, the metrics-generator and the backend have {@linkplain
+ * #account accounts} that they can always fill. {@linkplain QueryMemory Queries} get the rest, and
+ * caches use whatever is then still free. Thread-safe.
  */
 public final class MemoryPool {
 
     /** Caches shrink in steps of this fraction of their limits. */
     private static final int CACHE_STEPS = 16;
 
-    /** With less, each search of a page would read the same indexes and traces again. */
+    /**
+     * The minimum size of the caches, in steps. With less, each search of a page would read the
+     * same indexes and traces again.
+     */
     private static final int LEAST_CACHE_STEPS = 4;
 
     private final long capacity;
@@ -41,7 +44,7 @@ public final class MemoryPool {
      * An empty pool.
      *
      * @param capacity bytes for all uses together
-     * @param answerBytes of these, the limit for answers to queries
+     * @param answerBytes the part of the capacity that query results may take
      */
     public MemoryPool(long capacity, long answerBytes, MeterRegistry metrics) {
         this.capacity = capacity;
@@ -58,7 +61,7 @@ public final class MemoryPool {
     /**
      * Opens the account of a use.
      *
-     * @param use its label in metrics
+     * @param use the account's label in metrics
      */
     public MemoryAccount account(String use, long limitBytes) {
         MemoryAccount account = new MemoryAccount(limitBytes);
@@ -89,7 +92,9 @@ public final class MemoryPool {
         ingestBehind = isBehind;
     }
 
-    /** Likewise while the garbage collector is behind; the next {@link #rebalance} applies it. */
+    /**
+     * Sets whether the garbage collector is falling behind; the next {@link #rebalance} applies it.
+     */
     void setCollectorBehind(boolean behind) {
         collectorBehind = behind;
     }
@@ -106,7 +111,7 @@ public final class MemoryPool {
     }
 
     /**
-     * Makes a cache give way to all other uses.
+     * Registers a cache, which shrinks whenever other consumers need the memory.
      *
      * @param resize sets its limit in bytes, and evicts what exceeds it
      */
@@ -114,7 +119,7 @@ public final class MemoryPool {
         addCache(maxBytes, resize, () -> true);
     }
 
-    /** Likewise, for a cache that is mostly empty and then takes no room from the others. */
+    /** Registers a cache that is mostly empty, and then takes no room from the other caches. */
     public synchronized void addCache(long maxBytes, LongConsumer resize, BooleanSupplier inUse) {
         caches.add(new Cache(maxBytes, resize, inUse));
         resize.accept(maxBytes * cacheSteps / CACHE_STEPS);
@@ -143,7 +148,7 @@ public final class MemoryPool {
         resizeCaches();
     }
 
-    /** What the accounts leave to jobs and caches; may be negative. */
+    /** Returns the bytes that the accounts leave to jobs and caches; may be negative. */
     long unreserved() {
         long bytes = capacity;
         for (LongSupplier use : uses) {

@@ -1,6 +1,6 @@
 package io.tempo.core.memory;
 
-/** A query was ended for lack of memory. The message tells its user what to do. */
+/** Thrown if a query is ended for lack of memory. The message tells its user what to do. */
 public final class MemoryRefusedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -8,7 +8,7 @@ public final class MemoryRefusedException extends RuntimeException {
     private final boolean retryable;
 
     /**
-     * A refusal.
+     * Creates the exception.
      *
      * @param retryable false if the query would not fit in an idle process either
      */

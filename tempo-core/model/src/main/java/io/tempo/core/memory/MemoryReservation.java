@@ -3,8 +3,8 @@ package io.tempo.core.memory;
 import java.util.function.BooleanSupplier;
 
 /**
- * Heap bytes that one user holds for a query. The user states its size before it allocates, and
- * closing frees it. Thread-safe; one thread at a time may wait.
+ * Heap bytes that are reserved for a query. The holder sets the size before it allocates, and
+ * closing releases it. Thread-safe; one thread at a time may wait.
  */
 public final class MemoryReservation implements AutoCloseable {
 

@@ -3,7 +3,7 @@ package io.tempo.core.memory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** All memory and processor time that one query uses in a process. Thread-safe. */
+/** Tracks the memory and processor time that one query uses in a process. Thread-safe. */
 public final class QueryAccount implements AutoCloseable {
 
     /** A second of computing puts a query behind those that begin up to this much later. */
@@ -20,7 +20,7 @@ public final class QueryAccount implements AutoCloseable {
     private final long beganNanos;
     private final AtomicLong computedNanos = new AtomicLong();
 
-    /** By category. Guarded by the lock of {@link #memory}. */
+    /** The bytes held in each category. Guarded by the lock of {@link #memory}. */
     private final long[] held = new long[MemoryCategory.values().length];
 
     private final AtomicLong bytes = new AtomicLong();
@@ -39,7 +39,10 @@ public final class QueryAccount implements AutoCloseable {
         return reserve(category, 0);
     }
 
-    /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
+    /**
+     * Creates an empty reservation with a priority. Among the query's waiting reservations, the
+     * lowest number is served first.
+     */
     public MemoryReservation reserve(MemoryCategory category, long number) {
         return new MemoryReservation(this, number, category);
     }
@@ -109,7 +112,7 @@ public final class QueryAccount implements AutoCloseable {
         refusal = reason;
     }
 
-    /** The query is over. Its reservations count until they are closed. */
+    /** Ends the query. Its reservations still count until they are closed. */
     @Override
     public void close() {
         memory.closed(this);

@@ -46,13 +46,18 @@ public final class QueryMemory {
     /** A tenant or query may hold this many times the memory that it leaves to the others. */
     private static final int RATIO = 3;
 
-    /** Of the pool: jobs get this much even if all accounts are full. */
+    /** The share of the pool that jobs get even if all accounts are full. */
     private static final double LEAST_FOR_JOBS = 1.0 / 6;
 
-    /** Likewise for the leader, which then runs alone. */
+    /**
+     * The share of the pool that the leader gets even if all accounts are full. It then runs alone.
+     */
     private static final double LEAST_FOR_LEADER = 1.0 / 2;
 
-    /** Of the pool: queries that hold less together are not the reason for a full heap. */
+    /**
+     * If all queries together hold less than this share of the pool, they are not the reason for a
+     * full heap.
+     */
     private static final double BLAMELESS = 1.0 / 4;
 
     /** An answer below this fraction (1/n) of the limit for answers does not yield to ingest. */
@@ -83,7 +88,7 @@ public final class QueryMemory {
     /** Whether the leader runs although the real heap is full. */
     private boolean leaderMayRun;
 
-    /** A job's request for another size. */
+    /** A job's request to resize its reservation. */
     private static final class Request {
         final MemoryReservation job;
         final MemoryCategory category;
@@ -92,7 +97,7 @@ public final class QueryMemory {
         boolean granted;
         boolean overtakes;
 
-        /** A copy, which does not change during a sort. */
+        /** A copy of the query's rank, so that it does not change during a sort. */
         long rank;
 
         Request(MemoryReservation job, MemoryCategory category, long bytes) {
@@ -366,7 +371,10 @@ public final class QueryMemory {
         waiting.removeIf(Request::isDecided);
     }
 
-    /** The first request that does not fit its share becomes the leader, if there is none. */
+    /**
+     * Grants a request if it fits. The first request that exceeds its share becomes the leader, if
+     * there is none.
+     */
     private boolean tryGrant(Request request, long room) {
         if (leader == null && !fits(request, room)) {
             leader = request.job;
@@ -381,7 +389,7 @@ public final class QueryMemory {
         return request.granted;
     }
 
-    /** Bytes for all jobs. */
+    /** Returns the bytes that are available to all jobs together. */
     private long room() {
         return Math.max((long) (pool.capacity() * LEAST_FOR_JOBS), pool.unreserved());
     }
@@ -408,7 +416,10 @@ public final class QueryMemory {
         return job != null && job.category == category ? job.bytes : 0;
     }
 
-    /** Running jobs end or come to wait, so only waiting ones can block the leader for good. */
+    /**
+     * Frees memory for the leader. Only waiting jobs can block it permanently, since running ones
+     * finish or start to wait.
+     */
     private void makeRoomForLeader(Request request, long room) {
         if (request.bytes > pool.capacity()) {
             end(leader.query, MemoryRefusedException.tooLarge());

@@ -12,7 +12,10 @@ public final class UsableProcessors {
 
     private UsableProcessors() {}
 
-    /** One for each 256 MiB of this JVM's maximum heap and at least four, if it has that many. */
+    /**
+     * Returns the JVM's processors, but at most one per 256 MiB of maximum heap, or four if that is
+     * more.
+     */
     public static int count() {
         Runtime jvm = Runtime.getRuntime();
         return count(jvm.availableProcessors(), jvm.maxMemory());

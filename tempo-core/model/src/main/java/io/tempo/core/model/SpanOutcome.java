@@ -2,15 +2,18 @@ package io.tempo.core.model;
 
 import java.util.Locale;
 
-/** How a span ended, by all that it reports: the values of TraceQL's {@code span:outcome}. */
+/**
+ * The values of TraceQL's {@code span:outcome}, which say how a span ended according to its status
+ * and attributes.
+ */
 public enum SpanOutcome {
     /** The span has no sign of an error. */
     OK,
-    /** It has an error that is neither a refusal nor a cancellation. */
+    /** The span has an error that is neither a refusal nor a cancellation. */
     FAILED,
-    /** Its response is HTTP 4xx, or a gRPC code of that meaning. */
+    /** The span's response is HTTP 4xx, or an equivalent gRPC code. */
     REFUSED,
-    /** Its response says that the caller stopped waiting: HTTP 499, or gRPC's CANCELLED. */
+    /** The span's response says that the caller stopped waiting: HTTP 499, or gRPC's CANCELLED. */
     CANCELLED;
 
     /** The TraceQL condition for spans with any outcome but {@link #OK}. */

@@ -104,7 +104,7 @@ public final class TraceIds {
         return new TraceIds(Arrays.copyOf(both, length));
     }
 
-    /** As {@link TraceId#compareTo}, without allocating ids. */
+    /** Compares IDs like {@link TraceId#compareTo}, without allocating. */
     private int compare(int index, long high, long low) {
         int order = Long.compareUnsigned(halves[2 * index], high);
         return order != 0 ? order : Long.compareUnsigned(halves[2 * index + 1], low);

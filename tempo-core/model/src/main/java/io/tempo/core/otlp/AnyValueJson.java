@@ -1,8 +1,8 @@
 package io.tempo.core.otlp;
 
 /**
- * OTLP's {@code AnyValue}, between its binary encoding and the JSON text in which blocks keep the
- * values that no column can hold (the JSON mapping of protobuf, without white space).
+ * Converts OTLP's {@code AnyValue} between protobuf and JSON. Blocks use that JSON, protobuf's
+ * mapping without white space, for values that no typed column can hold.
  *
  * <p>The JSON of a value that was never set is <code>{}</code>. Text that is not UTF-8 is repaired,
  * values nested more than {@value #MAX_DEPTH} deep are cut off.

@@ -1,7 +1,7 @@
 package io.tempo.core.otlp;
 
 /**
- * Walks over the attributes of a resource in the bytes of a checked request, in their order. Not
+ * Iterates over a resource's attributes in the bytes of a validated request, in their order. Not
  * thread-safe.
  */
 public final class AttributeCursor {
@@ -42,12 +42,12 @@ public final class AttributeCursor {
         return bytes;
     }
 
-    /** Where the key begins. */
+    /** Returns the offset of the current key in the request. */
     public int keyOffset() {
         return keyOffset;
     }
 
-    /** Bytes of the key. */
+    /** Returns the current key's length in bytes. */
     public int keyLength() {
         return keyLength;
     }

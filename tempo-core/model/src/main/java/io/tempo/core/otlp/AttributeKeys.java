@@ -17,10 +17,10 @@ public final class AttributeKeys {
     private final List<String> names;
     private final byte[][] keys;
 
-    /** The first key of a length, modulo 64; -1 if there is none. */
+    /** For each key length modulo 64, the first key with that length; -1 if there is none. */
     private final int[] first = new int[64];
 
-    /** The next key of the same length, modulo 64; -1 if there is none. */
+    /** For each key, the next key with the same length modulo 64; -1 if there is none. */
     private final int[] next;
 
     /** Numbers the keys in their order; each counts once. */

@@ -51,10 +51,10 @@ public final class AttributeTruncation {
     private static final int SHORTEST_CUT = 256;
 
     /**
-     * An attribute that was cut.
+     * An attribute that was truncated.
      *
      * @param resource the index of the resource that it belongs to, directly or not
-     * @param key as it is stored
+     * @param key the key as it is stored
      * @param bytes the original length of the key or the value, whichever is longer
      */
     public record Cut(int resource, AttributeScope scope, String key, int bytes) {
@@ -219,7 +219,10 @@ public final class AttributeTruncation {
             this.scope = scope;
         }
 
-        /** Takes over the keys of an earlier mark; returns whether the cursor is at one. */
+        /**
+         * Adopts the keys of an earlier truncation mark; returns whether the cursor is at such a
+         * mark.
+         */
         boolean takeMark(MessageType type, WireCursor at) {
             if (!cutsAll || at.field() != type.field("attributes").number()) {
                 return false;

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * An attribute's value, read where it lies in the bytes of a checked request; scalars cost no
- * object. {@link #read} replaces the previous value. Not thread-safe.
+ * Reads an attribute's value in place from the bytes of a validated request, without allocating for
+ * scalars. {@link #read} replaces the previous value. Not thread-safe.
  */
 public final class AttributeValue {
 
@@ -89,12 +89,12 @@ public final class AttributeValue {
         return bytes;
     }
 
-    /** Where a string begins. */
+    /** Returns the offset of a string value in the request. */
     public int offset() {
         return offset;
     }
 
-    /** Bytes of a string. */
+    /** Returns a string value's length in bytes. */
     public int length() {
         return length;
     }

@@ -8,13 +8,13 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 
 /**
- * The bytes that parts of columns take in OTLP's protobuf, as {@link TraceEncoder} writes them,
- * each with its field's tag and length. Nothing is encoded for that. Text that is not UTF-8 counts
- * as it is stored, although the encoder repairs it. Thread-safe.
+ * Computes how many bytes spans, resources and their parts take in OTLP protobuf, as {@link
+ * TraceEncoder} writes them, without encoding them. Each size includes its field's tag and length.
+ * Invalid UTF-8 counts as it is stored, although the encoder repairs it. Thread-safe.
  */
 public final class EncodedSizes {
 
-    /** All fields have numbers below 16, and so tags of one byte. */
+    /** The size of a fixed64 field. All field numbers are below 16, so tags take one byte. */
     private static final int FIXED_64 = 1 + Long.BYTES;
 
     private final SpanColumns c;
@@ -24,7 +24,7 @@ public final class EncodedSizes {
         c = columns;
     }
 
-    /** A span with its attributes, events and links. */
+    /** Returns the encoded size of a span with its attributes, events and links. */
     public long span(int span) {
         long start = c.spanStartNanos[span];
         long bytes =
@@ -58,12 +58,14 @@ public final class EncodedSizes {
         return field(bytes);
     }
 
-    /** A resource with its attributes, without its spans. */
+    /** Returns the encoded size of a resource with its attributes, without its spans. */
     public long resource(int resource) {
         return field(attributes(c.resourceAttributes, resource, c.resourceDroppedAttributes));
     }
 
-    /** An instrumentation scope with its attributes, without its spans. */
+    /**
+     * Returns the encoded size of an instrumentation scope with its attributes, without its spans.
+     */
     public long scope(int scope) {
         return field(
                 text(c.scopeName[scope])

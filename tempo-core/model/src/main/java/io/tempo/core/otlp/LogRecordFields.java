@@ -30,7 +30,9 @@ final class LogRecordFields {
                     ByteString.copyFromUtf8("exception.message"),
                     ByteString.copyFromUtf8("exception.stacktrace"));
 
-    /** The same in the map of an error, as pino sends it. */
+    /**
+     * The keys of an exception's type, message and stack trace in an error map, as pino sends it.
+     */
     private static final List<ByteString> MAP_KEYS =
             Stream.of("type", "message", "stack").map(ByteString::copyFromUtf8).toList();
 
@@ -46,7 +48,7 @@ final class LogRecordFields {
                     .map(name -> "SEVERITY_NUMBER_" + name)
                     .toList();
 
-    /** For appenders that send only the name of a level. */
+    /** The severity number of each level name, for appenders that send only the name. */
     private static final Map<String, Integer> SEVERITIES =
             Map.of(
                     "trace",

@@ -35,7 +35,7 @@ public final class OtlpJsonWriter {
     /**
      * A trace as a JSON object in UTF-8, without line breaks.
      *
-     * @param trace as {@link TraceEncoder} encodes it
+     * @param trace the trace as {@link TraceEncoder} encodes it
      */
     public static byte[] toJson(byte[] trace) {
         return toJson(MessageType.REQUEST, trace);
@@ -78,8 +78,8 @@ public final class OtlpJsonWriter {
     }
 
     /**
-     * Null if it is unknown, or an index into a profile's strings, for which Tempo would refuse a
-     * value.
+     * Returns the field at a cursor. It is null if it is unknown, or an index into a profile's
+     * strings, for which Tempo would refuse a value.
      */
     private static Field fieldAt(MessageType type, WireCursor cursor) {
         Field field = type.field(cursor.field());
@@ -99,7 +99,7 @@ public final class OtlpJsonWriter {
         return last;
     }
 
-    /** All values of a field; others may be in between. */
+    /** Writes all values of a repeated field as a list; other fields may lie between them. */
     private void list(Field field, int from, int end) throws IOException {
         out.writeStartArray();
         WireCursor cursor = new WireCursor(bytes, from, end);

@@ -28,18 +28,18 @@ public final class OtlpLogs {
 
     /** Why a record is dropped. The first reason that applies counts. */
     public enum Drop {
-        /** It has neither an {@code exception.type} nor an {@code exception.message}. */
+        /** The record has neither an {@code exception.type} nor an {@code exception.message}. */
         NO_EXCEPTION,
-        /** It lacks a valid trace id or span id. */
+        /** The record lacks a valid trace ID or span ID. */
         NO_SPAN,
-        /** Its span is not sampled, and will never arrive. */
+        /** The record's span is not sampled, and will never arrive. */
         NOT_SAMPLED,
-        /** Its level is DEBUG or TRACE. */
+        /** The record's level is DEBUG or TRACE. */
         LOW_SEVERITY
     }
 
     /**
-     * What became of the records of a request.
+     * The result of converting a request: its spans, and the counts of dropped records.
      *
      * @param spans an encoded ExportTraceServiceRequest, with a span for each record that is kept
      * @param dropped the number of the other records, by reason; it has no zeros

@@ -30,7 +30,7 @@ final class PartialSpanMerger {
     /** Spans of one id and kind that a later one is compared with; keeps the cost linear. */
     private static final int MAX_COMPARED = 16;
 
-    /** Where the first part of a span is. */
+    /** The position of a span's first part. */
     private record Place(Resource resource, ScopeSpans.Builder scope, int index) {}
 
     private PartialSpanMerger() {}
@@ -87,7 +87,7 @@ final class PartialSpanMerger {
         return first.equals(later) || join(first, later).filter(first::equals).isPresent();
     }
 
-    /** One span with the data of both; empty if they contradict each other. */
+    /** Merges two parts into one span; empty if they contradict each other. */
     private static Optional<Span> join(Span a, Span b) {
         if (conflict(a.getName(), b.getName(), "")
                 || conflict(a.getParentSpanId(), b.getParentSpanId(), ByteString.EMPTY)

@@ -18,7 +18,7 @@ public final class ProtoWriter {
     private byte[] bytes;
     private int size;
 
-    /** An empty message. */
+    /** Creates an empty message. */
     public ProtoWriter(int expectedBytes) {
         bytes = new byte[Math.max(16, expectedBytes)];
     }
@@ -33,7 +33,7 @@ public final class ProtoWriter {
         return bytes;
     }
 
-    /** Begins anew, with the memory that there is. */
+    /** Empties the message, and keeps its buffer. */
     public void clear() {
         size = 0;
     }
@@ -42,14 +42,14 @@ public final class ProtoWriter {
         return Arrays.copyOf(bytes, size);
     }
 
-    /** A field of one of the integer types but {@code sint} and {@code fixed}. */
+    /** Writes a field of an integer type other than {@code sint} and {@code fixed}. */
     public void varint(int field, long value) {
         ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.VARINT);
         size = Varint.put(bytes, size, value);
     }
 
-    /** A field of 8 bytes; for a {@code double}, its bits. */
+    /** Writes a field of 8 bytes; for a {@code double}, pass its bits. */
     public void fixed64(int field, long value) {
         ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.FIXED64);
@@ -76,9 +76,9 @@ public final class ProtoWriter {
     }
 
     /**
-     * A field of bytes that the caller writes.
+     * Reserves a field of bytes, which the caller then fills.
      *
-     * @return where in {@link #array} they belong
+     * @return the offset of these bytes in {@link #array}
      */
     public int room(int field, int length) {
         ensure(SPARE_BYTES + (long) length);
@@ -88,12 +88,12 @@ public final class ProtoWriter {
         return size - length;
     }
 
-    /** A field of bytes, or of text in UTF-8. */
+    /** Writes a field of bytes, or of text in UTF-8. */
     public void bytes(int field, byte[] source) {
         bytes(field, source, 0, source.length);
     }
 
-    /** A string in UTF-8; each surrogate without its partner becomes U+FFFD. */
+    /** Writes a string field in UTF-8; each unpaired surrogate becomes U+FFFD. */
     void text(int field, char[] chars, int offset, int length) {
         ensure(SPARE_BYTES + 3L * length);
         int mark = begin(field);

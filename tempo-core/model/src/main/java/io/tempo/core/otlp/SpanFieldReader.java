@@ -58,7 +58,7 @@ public final class SpanFieldReader {
     public long traceIdLow;
     public long id;
 
-    /** 0 for a root span. */
+    /** The parent's span ID; 0 for a root span. */
     public long parentId;
 
     /** Whether the span has the {@link #SHARED_ID_FLAG}. */
@@ -88,7 +88,7 @@ public final class SpanFieldReader {
     private int resource;
 
     /**
-     * @param keys of the attributes that are read
+     * @param keys the keys of the attributes to read
      */
     public SpanFieldReader(AttributeKeys keys) {
         attributes = new AttributePositions(keys);

@@ -33,7 +33,10 @@ final class StackTraceTruncation {
      */
     private static final int LINE_ONE_IN = 4;
 
-    /** With less room, the beginning of the text says the most. */
+    /**
+     * The smallest limit at which frames are selected. Below it, the beginning of the text is the
+     * most useful.
+     */
     private static final int MIN_BYTES = 256;
 
     private StackTraceTruncation() {}
@@ -74,7 +77,10 @@ final class StackTraceTruncation {
                 + "...\n";
     }
 
-    /** Takes lines by their distance from a heading, and then from the nearer end of the text. */
+    /**
+     * Chooses the lines to keep, by their distance from a heading, and then from the nearer end of
+     * the text.
+     */
     private static BitSet choose(String[] lines, int maxBytes) {
         int last = lines.length - 1;
         int[] distances = distancesFromHeadings(lines);

@@ -19,13 +19,16 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * How a trace records that limits cut it at ingest. The marks are ordinary OTLP data, so they reach
- * blocks, exports and every viewer, and TraceQL finds them. An instance collects the marks of a
- * trace that is read, and is not thread-safe.
+ * Defines the marks that record in a trace that limits truncated it at ingest. The marks are
+ * ordinary OTLP data, so they reach blocks, exports and every viewer, and TraceQL finds them. An
+ * instance collects the marks of a trace that is read, and is not thread-safe.
  */
 public final class TruncationMarks {
 
-    /** An attribute that lists the keys of its owner's attributes that were cut. */
+    /**
+     * The attribute that lists which attributes of its span, resource or other owner were
+     * truncated.
+     */
     public static final String ATTRIBUTES = "tempo.truncated_attributes";
 
     /** The name of the span that stands for the discarded spans of a trace. */
@@ -36,7 +39,7 @@ public final class TruncationMarks {
             "the trace exceeded max_bytes_per_trace when it was received, and its later spans were"
                     + " discarded";
 
-    /** How the message of {@link #truncatedAttributes} begins. */
+    /** The beginning of the message of {@link #truncatedAttributes}. */
     public static final String ATTRIBUTES_TRUNCATED = "attributes were truncated";
 
     /** The id of the marker span is constant, so that marking a trace twice gives one span. */
@@ -51,7 +54,7 @@ public final class TruncationMarks {
     private final Set<String> keys = new TreeSet<>();
     private boolean hasMarkerSpan;
 
-    /** No marks have been found yet. */
+    /** Creates a collector that has found no marks yet. */
     public TruncationMarks() {}
 
     /**

@@ -8,7 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Matches with {@link CancellationPoint}s, also within one text: a single match can take minutes.
+ * Makes regular expression matching interruptible, by passing {@link CancellationPoint}s even
+ * within one text. A single match can take minutes.
  */
 final class InterruptibleText implements CharSequence {
 

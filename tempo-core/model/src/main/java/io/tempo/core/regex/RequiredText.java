@@ -21,7 +21,7 @@ public sealed interface RequiredText {
         return new RequiredTextScanner(pattern).pattern();
     }
 
-    /** A text that is not empty. */
+    /** Requires one non-empty literal text. */
     static RequiredText literal(String text) {
         return new Literal(text, false);
     }
@@ -34,7 +34,7 @@ public sealed interface RequiredText {
                 : new Any(List.of(ascii, new Literal("İ", false), new Literal("ı", false)));
     }
 
-    /** All of some conditions; true if there are none. */
+    /** Requires all of some conditions; true if there are none. */
     record All(List<RequiredText> parts) implements RequiredText {
 
         @Override
@@ -49,7 +49,7 @@ public sealed interface RequiredText {
         }
     }
 
-    /** One of some conditions. */
+    /** Requires at least one of some conditions. */
     record Any(List<RequiredText> branches) implements RequiredText {
 
         @Override
@@ -64,7 +64,7 @@ public sealed interface RequiredText {
         }
     }
 
-    /** A piece of text. Case is ignored by setting the bit that tells it in ASCII. */
+    /** Requires a literal text. Case is ignored by setting ASCII's lower-case bit. */
     final class Literal implements RequiredText {
 
         /** The Kelvin sign and the long s match k and s. */

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the {@link RequiredText} of a pattern in one pass. For one thread. */
+/** Finds the {@link RequiredText} of a pattern in one pass. Not thread-safe. */
 final class RequiredTextScanner {
 
     private static final RequiredText NOTHING = new RequiredText.All(List.of());

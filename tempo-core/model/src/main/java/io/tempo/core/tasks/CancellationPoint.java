@@ -1,9 +1,9 @@
 package io.tempo.core.tasks;
 
 /**
- * Lets the owner of a thread stop or pause a long computation. Loops whose cost the user's query or
- * data decides call {@link #pass}. It is bound to the thread, because the tests of values are
- * shared by the jobs of a query and by the indexes, and know of no job.
+ * Lets the owner of a thread cancel or pause a long computation. Loops whose cost depends on the
+ * user's query or data call {@link #pass}. The check is bound to the thread, because value
+ * predicates are shared by a query's jobs and by the indexes, and do not know their job.
  */
 public final class CancellationPoint {
 

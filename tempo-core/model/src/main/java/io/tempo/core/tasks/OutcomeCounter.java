@@ -28,7 +28,10 @@ public final class OutcomeCounter {
 
     private final String name;
 
-    /** Has this while it fails, so that a process does not keep the tasks that have ended. */
+    /**
+     * The set that contains this counter only while it fails, so that a process does not retain
+     * finished tasks.
+     */
     private final Set<OutcomeCounter> failing;
 
     private final LongAdder succeeded = new LongAdder();
@@ -39,7 +42,7 @@ public final class OutcomeCounter {
     /**
      * The counts since the start of the process.
      *
-     * @param reason of the last failure; "" if there was none
+     * @param reason the reason for the last failure; "" if there was none
      */
     public record Counts(long succeeded, long failed, String reason) {}
 
@@ -58,12 +61,15 @@ public final class OutcomeCounter {
                                 new CopyOnWriteArraySet<>()));
     }
 
-    /** Of all queries. A partial result is a failure, and a user's mistake is not counted. */
+    /**
+     * Returns the counter of a process's queries. A partial result counts as a failure, and a
+     * user's mistake is not counted.
+     */
     public static OutcomeCounter ofQueries(MeterRegistry process) {
         return of(process).queries;
     }
 
-    /** Of all requests with spans. */
+    /** Returns the counter of a process's ingest requests. */
     public static OutcomeCounter ofPushes(MeterRegistry process) {
         return of(process).pushes;
     }
@@ -71,7 +77,7 @@ public final class OutcomeCounter {
     /**
      * Adds background work that is retried until it succeeds.
      *
-     * @param name as {@code /status/services} lists it
+     * @param name the task's name in {@code /status/services}
      */
     public static OutcomeCounter addTask(String name, MeterRegistry process) {
         return new OutcomeCounter(name, of(process).failingTasks);

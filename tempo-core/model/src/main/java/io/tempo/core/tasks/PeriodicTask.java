@@ -50,7 +50,7 @@ public final class PeriodicTask implements AutoCloseable {
     /**
      * Creates a task, which is idle until it is started.
      *
-     * @param name of the thread, and the metric's label: {@code tokens-reload}
+     * @param name the thread's name, which is also the metric's label: {@code tokens-reload}
      * @param failureMessage precedes the reason in the log: "block maintenance failed, will retry"
      */
     public PeriodicTask(String name, String failureMessage, MeterRegistry metrics, Work work) {
@@ -66,13 +66,14 @@ public final class PeriodicTask implements AutoCloseable {
         start(() -> interval);
     }
 
-    /** As {@link #start(Duration)}, with an interval that is computed before each wait. */
+    /** Starts the task with an interval that is recomputed before each wait. */
     public void start(Supplier<Duration> interval) {
         start(interval, Duration.ZERO);
     }
 
     /**
-     * As {@link #start(Supplier)}, for a task that can be woken more often than it should run.
+     * Starts a task that can be woken more often than it should run; {@code cooldown} limits its
+     * rate.
      *
      * @param cooldown follows each run, before the interval; {@link #wake} does not shorten it
      */
@@ -160,7 +161,10 @@ public final class PeriodicTask implements AutoCloseable {
         stop(true);
     }
 
-    /** As {@link #close} without the interrupt, which would close the file channels of a run. */
+    /**
+     * Stops the task like {@link #close}, but without an interrupt, which would close a run's file
+     * channels.
+     */
     public void finish() {
         stop(false);
     }

@@ -36,7 +36,7 @@ public final class RateLimitedLogger {
     /**
      * Logs a warning, unless this minute has had one about an equal subject, or too many others.
      *
-     * @param format as SLF4J takes it
+     * @param format a message format for SLF4J
      */
     public void warn(Object subject, String format, Object... arguments) {
         int number = admit(subject);

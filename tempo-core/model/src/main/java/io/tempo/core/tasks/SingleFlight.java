@@ -32,7 +32,7 @@ public final class SingleFlight {
     private SingleFlight() {}
 
     /**
-     * Does some work once no other job does that with the same key. If that job fails, this one
+     * Runs some work once no other job is running it with the same key. If that job fails, this one
      * computes the result itself.
      *
      * @param waiting runs each short wait; it may throw to cancel this job

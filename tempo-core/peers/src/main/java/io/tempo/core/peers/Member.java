@@ -5,12 +5,12 @@ import io.tempo.core.config.PeersConfig;
 import java.util.UUID;
 
 /**
- * One incarnation of an instance.
+ * One run (incarnation) of a replica, as it appears in the member list.
  *
  * @param id new at each start, and after the instance was taken over
  * @param name stays the same as long as the instance keeps its disk
  * @param address host:port of its gRPC listener
- * @param version of its build
+ * @param version the version of its build
  */
 public record Member(UUID id, String name, String address, PeersConfig.Log log, String version) {
 

@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Pings the members to find those that have ended, without waiting for the heartbeat timeout.
+ * Pings the members to detect dead ones, without waiting for the heartbeat timeout.
  *
  * <p>A member whose port refuses connections, or where another incarnation answers, has ended or
  * has published a wrong address. Taking it over is safe either way, but must not repeat for ever:
@@ -135,7 +135,7 @@ final class MemberProber {
         return answers.get(member.id()) == Answer.RUNNING;
     }
 
-    /** For how long a member has been presumed ended; empty if it is not. */
+    /** Returns how long a member has been presumed dead; empty if it is not. */
     synchronized Optional<Duration> endedFor(Member member) {
         return Optional.ofNullable(endedAtNanos.get(member.id()))
                 .map(since -> Duration.ofNanos(times.now() - since));

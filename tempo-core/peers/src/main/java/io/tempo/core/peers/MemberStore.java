@@ -22,9 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
- * address}, {@code log}, {@code version}, {@code unstoredMillis} and {@code heartbeat}, a counter;
- * unknown fields are ignored. Thread-safe.
+ * Reads and writes the members' heartbeat objects, {@code @peers/members/<id>.json}. Each has the
+ * fields {@code name}, {@code address}, {@code log}, {@code version}, {@code unstoredMillis} and
+ * {@code heartbeat}, a counter; unknown fields are ignored. Thread-safe.
  */
 record MemberStore(ObjectStore store) {
 
@@ -34,7 +34,10 @@ record MemberStore(ObjectStore store) {
             Pattern.compile(
                     Pattern.quote(PREFIX) + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.json");
 
-    /** For members of release 0.13, which keep the spans of quiet tenants for 15 minutes. */
+    /**
+     * The assumed age of unflushed spans in members of release 0.13, which keep the spans of quiet
+     * tenants for 15 minutes.
+     */
     private static final Duration ASSUMED_UNSTORED = Duration.ofMinutes(20);
 
     /**

@@ -64,7 +64,7 @@ final class Membership {
     private long changedNanos;
 
     /**
-     * A member as last read.
+     * A member's state when it was last read.
      *
      * @param goneAt the read that found its object deleted; 0 while it exists
      * @param writtenAfterNanos the last read that did not find this heartbeat yet, if there was one
@@ -109,7 +109,8 @@ final class Membership {
     }
 
     /**
-     * As {@link PeerLifecycle#areAllStored}. A missing member holds this up until it is removed.
+     * Implements {@link PeerLifecycle#areAllStored}. It stays false while a missing member has not
+     * been removed.
      */
     synchronized boolean areAllStored(Duration age) {
         return !isOutdated()

@@ -23,18 +23,18 @@ public record MembershipSnapshot(List<Entry> entries, Optional<String> doubt) {
 
     /** The state of a member. */
     public enum State {
-        /** This instance. */
+        /** The member is this instance. */
         SELF,
-        /** Renews its object. */
+        /** The member is renewing its heartbeat object. */
         ACTIVE,
-        /** Has not renewed its object within the heartbeat timeout. */
+        /** The member has not renewed its object within the heartbeat timeout. */
         MISSING,
-        /** Its object is gone; it stays listed until the block list has its blocks. */
+        /** The member's object is deleted. It stays listed until the block list has its blocks. */
         LEAVING
     }
 
     /**
-     * A member.
+     * A member with its state.
      *
      * @param silence how long this instance has observed it without a new heartbeat
      */

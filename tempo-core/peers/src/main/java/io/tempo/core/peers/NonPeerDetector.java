@@ -35,7 +35,7 @@ public final class NonPeerDetector {
     private boolean renewed;
 
     /**
-     * A watch of a lease.
+     * Creates a detector that watches the scheduler's lease.
      *
      * @param seemsEnded whether a holder's name is that of an ended process of this host
      */

@@ -25,9 +25,7 @@ public interface PeerCalls {
      */
     CompletableFuture<Boolean> ping(Member member);
 
-    /**
-     * As {@link #ping}; the process first {@linkplain PeerLifecycle#refresh reads the member list}.
-     */
+    /** Pings a member, which first {@linkplain PeerLifecycle#refresh reads the member list}. */
     CompletableFuture<Boolean> refresh(Member member);
 
     /** Whether the last call to a member has failed. */

@@ -87,7 +87,7 @@ public final class PeerLifecycle {
     private boolean left;
 
     /**
-     * An instance that has not joined yet.
+     * Creates an instance that has not joined yet.
      *
      * @param requests recognises repeated requests
      * @param ids gives each incarnation a random id
@@ -116,7 +116,7 @@ public final class PeerLifecycle {
         return !new MemberStore(bucket).list().isEmpty();
     }
 
-    /** The members now. */
+    /** Returns a snapshot of the current members. */
     public MembershipSnapshot membership() {
         return membership.snapshot();
     }
@@ -190,7 +190,7 @@ public final class PeerLifecycle {
     /**
      * Stores spans that another member has sent.
      *
-     * @param incarnation that they are meant for
+     * @param incarnation the incarnation that the spans are addressed to
      */
     public PushOutcome receive(UUID incarnation, TenantId tenant, SpanBatch batch) {
         return self().filter(self -> self.id().equals(incarnation)).isPresent()
@@ -387,7 +387,9 @@ public final class PeerLifecycle {
                 .toList();
     }
 
-    /** Makes members read the list; returns those that have done so, or do not run. */
+    /**
+     * Asks members to reread the member list; returns those that have done so, or are not running.
+     */
     private Set<UUID> inform(List<Member> members) {
         Map<UUID, CompletableFuture<Boolean>> answers = new LinkedHashMap<>();
         for (Member member : members) {

@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** The spans that this instance holds, as its life cycle needs them. Thread-safe. */
+/**
+ * The interface through which a replica's life cycle controls the spans that it holds. Thread-safe.
+ */
 public interface PeerLocalSpans {
 
     /**
@@ -26,7 +28,7 @@ public interface PeerLocalSpans {
      */
     void restoreRequests(Set<UUID> members, RecentRequests requests) throws IOException;
 
-    /** No span that is in no stored block yet has arrived longer ago than this. */
+    /** Returns an upper bound on the age of the spans that are not in a stored block yet. */
     Duration unstoredAge();
 
     /** Whether this incarnation is known to be taken over, so that it can store nothing more. */

@@ -4,11 +4,12 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockListPoller;
 
 /**
- * The store that all instances share, as one of them sees it.
+ * One replica's access to the object store that all replicas share.
  *
  * @param blocks keeps this instance's block list
  * @param lease finds a process that writes to the store without being a member
- * @param parallelRequests for the members' objects; 1 keeps them on the calling thread
+ * @param parallelRequests how many members' objects are read concurrently; with 1 they are read on
+ *     the calling thread
  */
 public record PeerSharedStorage(
         ObjectStore objects, BlockListPoller blocks, NonPeerDetector lease, int parallelRequests) {}

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * never compared.
  *
  * @param timeout {@code peers.heartbeat_timeout}, 45 s by default
- * @param nanoTime as {@link System#nanoTime}
+ * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
  */
 public record PeerTimings(Duration timeout, LongSupplier nanoTime) {
 
@@ -32,7 +32,7 @@ public record PeerTimings(Duration timeout, LongSupplier nanoTime) {
         return timeout.dividedBy(6);
     }
 
-    /** A member list of this age makes answers partial; 15 s by default. */
+    /** Returns the age at which the member list makes query results partial; 15 s by default. */
     Duration outdated() {
         return timeout.dividedBy(3);
     }

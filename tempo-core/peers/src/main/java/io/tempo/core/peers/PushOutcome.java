@@ -3,13 +3,13 @@ package io.tempo.core.peers;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 
-/** What became of spans that were handed to a member. */
+/** The outcome of forwarding spans to another replica. */
 public sealed interface PushOutcome {
 
-    /** They are durable, except those that a limit kept out. */
+    /** The spans are durable, except those that a limit has rejected. */
     record Stored(PushResult result) implements PushOutcome {}
 
-    /** None was stored, so another member can take them. */
+    /** No span was stored, so another member can take them. */
     record Refused(IngestBackpressureException reason) implements PushOutcome {}
 
     /** The member hangs, or cannot write its log. It may store them if it recovers. */

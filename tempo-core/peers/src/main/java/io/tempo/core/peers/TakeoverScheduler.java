@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Decides which members this instance removes, and retries with back-off. For one thread. */
+/** Decides which members this instance removes, and retries with back-off. Not thread-safe. */
 final class TakeoverScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(TakeoverScheduler.class);
 

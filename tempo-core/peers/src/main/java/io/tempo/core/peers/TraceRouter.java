@@ -43,7 +43,7 @@ public final class TraceRouter implements SpanSink {
     private final Counter forwarded;
 
     /**
-     * A router for an instance.
+     * Creates the router of one replica.
      *
      * @param localParts runs the blocking pushes to this instance, beside the calls to others
      */
@@ -63,14 +63,17 @@ public final class TraceRouter implements SpanSink {
     /**
      * Some spans of a request, on their way to one member.
      *
-     * @param number of these spans in {@link Request#partOfSpan}
+     * @param number the number that marks these spans in {@link Request#partOfSpan}
      * @param tried the members that have had these spans, including this one
      */
     private record Part(int number, int spans, int member, BitSet tried) {}
 
     private record Finished(Part part, CompletableFuture<PushOutcome> outcome) {}
 
-    /** One request on its way to the owners. Other threads change only {@link #finished}. */
+    /**
+     * One request that is being routed to the owners of its traces. Other threads change only
+     * {@link #finished}.
+     */
     private final class Request {
         private final TenantId tenant;
         private final SpanBatch batch;

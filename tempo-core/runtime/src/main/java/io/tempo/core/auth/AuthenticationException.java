@@ -1,6 +1,8 @@
 package io.tempo.core.auth;
 
-/** A token was not accepted. The message is for the client and never contains the token. */
+/**
+ * Thrown if a token is not accepted. The message is for the client and never contains the token.
+ */
 public final class AuthenticationException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -58,7 +58,7 @@ public final class Authenticator implements AutoCloseable {
     /**
      * Checks a token without blocking.
      *
-     * @return its identity, or a failure with {@link AuthenticationException}
+     * @return the token's identity, or a failure with {@link AuthenticationException}
      */
     public CompletableFuture<Identity> authenticate(String secret) {
         String hash = TokenSecrets.sha256(secret);

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The holder of a valid token.
+ * The authenticated holder of a token, with its tenants and roles.
  *
  * @param name for logs and error messages; never a secret
  * @param claims a description of those that the grants were read from; "" for a token of the file
@@ -53,13 +53,14 @@ public record Identity(String name, List<Grant> grants, String claims) {
         grants = List.copyOf(grants);
     }
 
-    /** A token whose roles all apply to the same tenants. */
+    /** Creates an identity whose roles all apply to the same tenants. */
     public Identity(String name, Set<TenantId> tenants, Set<Role> roles) {
         this(name, List.of(new Grant(tenants, roles)), "");
     }
 
     /**
-     * This identity with only the grants that have one of some roles. Check tenants on the result.
+     * Returns this identity with only the grants that have one of some roles. Check tenants on the
+     * result.
      */
     public Identity in(Role... roles) {
         List<Role> any = List.of(roles);
@@ -89,7 +90,7 @@ public record Identity(String name, List<Grant> grants, String claims) {
         return tenants().contains(tenant) || hasAllTenants();
     }
 
-    /** What the token has, in one line, for its holder after a refusal. */
+    /** Describes the token's tenants and roles in one line, to show its holder after a refusal. */
     public String describe() {
         return "it has "
                 + grants.stream().map(Grant::toString).collect(joining(" and "))
@@ -105,7 +106,7 @@ public record Identity(String name, List<Grant> grants, String claims) {
                 .collect(joining(", ", "[", more > 0 ? " and " + more + " more]" : "]"));
     }
 
-    /** A text without the characters that could forge lines of a log. */
+    /** Removes the characters of a text that could forge log lines. */
     static String printable(String text) {
         return text.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
     }

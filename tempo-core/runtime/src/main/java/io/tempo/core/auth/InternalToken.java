@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The secret with which components and peers authenticate to each other. During a rotation there
- * are several: the first is sent, all are accepted. Immutable.
+ * The shared secret with which components and replicas authenticate to each other. During a
+ * rotation there are several: the first is sent, and all are accepted. Immutable.
  */
 public final class InternalToken {
 
-    /** No secret is configured. */
+    /** The instance for a configuration without a secret. */
     public static final InternalToken NONE = new InternalToken(List.of());
 
     /** The syntax of a bearer token (RFC 6750), and too long to guess. */

@@ -55,7 +55,7 @@ final class IssuerKeys implements JWKSource<SecurityContext>, AutoCloseable {
     private final ResourceRetriever http;
     private final PeriodicTask downloader;
 
-    /** Null before the first one that succeeded. */
+    /** The latest download of the keys; null before the first that succeeded. */
     private volatile Download latest;
 
     private boolean started;

@@ -83,7 +83,8 @@ final class JwtVerifier implements AutoCloseable {
     }
 
     /**
-     * As {@link Authenticator#authenticate}; a token that is not cached is verified on a thread.
+     * Verifies a token, as {@link Authenticator#authenticate} describes. An uncached token is
+     * verified on another thread.
      */
     CompletableFuture<Identity> verify(String token, String sha256) {
         Accepted known = accepted.getIfPresent(sha256);

@@ -71,7 +71,7 @@ public record TokenList(Map<String, Token> byHash) {
     /**
      * Parses a file.
      *
-     * @param source its name in messages
+     * @param source the file's name in messages
      * @param multitenancy if false, a token that lacks the only tenant is a mistake
      * @throws ConfigException with the line and column of the first mistake
      */

@@ -9,12 +9,14 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The tokens of the last valid version of a file. Thread-safe. */
+/** Holds the tokens from the last valid version of the tokens file. Thread-safe. */
 final class TokensFile {
 
     private static final Logger log = LoggerFactory.getLogger(TokensFile.class);
 
-    /** A file that differs at so many reads in a row is generated anew all the time. */
+    /**
+     * If a file differs in this many consecutive reads, it is assumed to be regenerated constantly.
+     */
     private static final int MAX_UNSETTLED_READS = 5;
 
     private final String path;

@@ -3,7 +3,7 @@ package io.tempo.core.client;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 
-/** Armeria's connection pools, for servers whose address may change. */
+/** Creates Armeria's connection pools for servers whose address may change. */
 public final class ClientFactories {
 
     private static final int MAX_DNS_TTL_SECONDS = 5;

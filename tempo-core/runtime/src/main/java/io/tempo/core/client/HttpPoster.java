@@ -47,16 +47,16 @@ public final class HttpPoster implements AutoCloseable {
     private final Optional<ForwardProxy> proxy;
 
     /**
-     * For plain HTTP through a plain HTTP proxy, else null. Armeria only tunnels, and proxies
-     * usually allow tunnels to port 443 alone.
+     * The client for plain HTTP through a plain HTTP proxy; otherwise null. Armeria only tunnels,
+     * and proxies usually allow tunnels only to port 443.
      */
     private final HttpClient forwarding;
 
     /**
-     * Makes no connection yet.
+     * Creates a client without connecting.
      *
-     * @param key of the block with these settings, for errors
-     * @param timeout of a request; zero for none
+     * @param key the configuration key of these settings, for errors
+     * @param timeout the timeout of a request; zero for none
      * @throws IOException naming the key that cannot be used
      */
     public HttpPoster(
@@ -118,7 +118,10 @@ public final class HttpPoster implements AutoCloseable {
         return send(HttpMethod.POST, url, headers, body);
     }
 
-    /** As {@link #post}, with the method GET. A response may have up to 1 MiB. */
+    /**
+     * Sends a GET request, and otherwise behaves like {@link #post}. A response may have up to 1
+     * MiB.
+     */
     public AggregatedHttpResponse get(ReceiverUrl url, HttpHeaders headers) throws IOException {
         return send(HttpMethod.GET, url, headers, new byte[0]);
     }

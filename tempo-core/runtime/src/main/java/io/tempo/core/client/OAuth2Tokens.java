@@ -19,7 +19,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Bearer tokens by the client credentials grant (RFC 6749, 4.4), renewed before they expire. */
+/**
+ * Fetches bearer tokens with the client credentials grant (RFC 6749, 4.4), and renews them before
+ * they expire.
+ */
 final class OAuth2Tokens implements RequestAuthenticator {
 
     private static final long EARLY_SECONDS = 10;
@@ -29,14 +32,14 @@ final class OAuth2Tokens implements RequestAuthenticator {
     private final ReceiverUrl tokenUrl;
     private final HttpPoster transport;
 
-    /** Null if a new one is needed. */
+    /** The cached token; null if a new one is needed. */
     private String token;
 
     private long fetchedNanos;
     private long lifetimeNanos;
 
     /**
-     * @param key of the block {@code oauth2}, for errors
+     * @param key the configuration key of the block {@code oauth2}, for errors
      * @throws IOException naming the key that cannot be used
      */
     OAuth2Tokens(String key, RemoteWriteConfig.OAuth2 config, Duration timeout) throws IOException {

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A receiver's URL. Not a {@link java.net.URI}, which rejects host names with an underscore, which
- * container networks have.
+ * The URL of a server that this process sends to. {@link java.net.URI} is unsuitable, because it
+ * rejects the underscores in the host names of container networks.
  *
  * @param host a name or an address, an IPv6 one without brackets
  * @param path with the query
@@ -26,14 +26,15 @@ public record ReceiverUrl(
     /**
      * Reads a URL.
      *
-     * @param key for errors, which do not show the URL: it may have a password
+     * @param key the configuration key, for errors; these do not show the URL, which may contain a
+     *     password
      * @throws IOException if it is not an HTTP URL
      */
     public static ReceiverUrl parse(String key, String text) throws IOException {
         return parse(key, text, "http://prometheus:9090/api/v1/write");
     }
 
-    /** As {@link #parse(String, String)}, with the example that an error gives. */
+    /** Parses a URL, and shows a custom example in errors. */
     public static ReceiverUrl parse(String key, String text, String example) throws IOException {
         Matcher parts = URL.matcher(text.strip());
         int port = -1;

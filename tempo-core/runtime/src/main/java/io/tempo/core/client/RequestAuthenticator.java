@@ -4,7 +4,7 @@ import com.linecorp.armeria.common.HttpHeadersBuilder;
 
 import java.io.IOException;
 
-/** Authenticates the requests to one receiver. Thread-safe. */
+/** Adds authentication to the outgoing requests to one server. Thread-safe. */
 public interface RequestAuthenticator extends AutoCloseable {
 
     /**

@@ -22,7 +22,7 @@ import java.util.Optional;
  */
 public final class RequestAuthenticators {
 
-    /** Gives the header's value. */
+    /** Supplies the header's value. */
     @FunctionalInterface
     private interface Source {
         String value() throws IOException;
@@ -33,9 +33,9 @@ public final class RequestAuthenticators {
     /**
      * The one configured method of authentication.
      *
-     * @param key of the receiver, for errors
+     * @param key the receiver's configuration key, for errors
      * @param urlUser user and password of the URL, used if no other method is configured
-     * @param timeout of a request for an OAuth 2.0 token
+     * @param timeout the timeout of a request for an OAuth 2.0 token
      * @param sigv4 the signer, if the receiver has that key and it is set
      * @throws IOException if more than one method is configured, or a file cannot be read
      */

@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Container networks allow an underscore in a host name, but {@link java.net.URI#getHost} does not,
- * nor do the clients that are built on it.
+ * Handles host names with an underscore. Container networks allow them, but {@link
+ * java.net.URI#getHost} and the clients that are built on it do not.
  */
 public final class UnderscoreHostNames {
 

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Nothing was stored because memory, disk or the log cannot take more now; the same batch may be
- * taken later. With peers, the outcome can also be {@linkplain #mayBeStored unknown}.
+ * Thrown if a batch was not stored because memory, disk or the log is full; it may be accepted
+ * later. With replicas, the outcome can also be {@linkplain #mayBeStored unknown}.
  */
 public final class IngestBackpressureException extends Exception {
 
@@ -14,7 +14,7 @@ public final class IngestBackpressureException extends Exception {
     private final transient Duration retryAfter;
     private final boolean mayBeStored;
 
-    /** Null unless a limit of the tenant is the cause. */
+    /** The tenant's limit that caused the refusal; null if it had another cause. */
     private final String tenantLimit;
 
     /**
@@ -46,7 +46,7 @@ public final class IngestBackpressureException extends Exception {
         return Optional.ofNullable(tenantLimit);
     }
 
-    /** The same failure, after which some or all spans of the batch may be stored. */
+    /** Returns a copy that says that some or all spans of the batch may have been stored. */
     public IngestBackpressureException asUncertain() {
         return new IngestBackpressureException(getMessage(), retryAfter, true, tenantLimit);
     }

@@ -12,13 +12,13 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The traces of a tenant that get new spans, with how many bytes of each came and when; what the
- * limits per trace are held against. Whoever takes the same requests in the same order leaves out
- * the same spans.
+ * Tracks the size and activity of a tenant's traces that are receiving spans, to enforce the
+ * per-trace limits. It is deterministic: the same requests in the same order lead to the same
+ * refused spans.
  *
- * <p>A trace is live from its first span until a sweep finds it idle or old; a later span makes it
- * live anew. All bytes that were offered count, also the refused ones, until it has had no span
- * from one sweep to the next; those of a large trace until {@link #countAnew}.
+ * <p>A trace is live from its first span until a sweep finds it idle or too old; a later span makes
+ * it live again. All offered bytes count, including refused ones, until the trace gets no span
+ * between two sweeps. Those of a large trace count until {@link #countAnew}.
  *
  * <p>Log records never cost a span: they make no trace live, and have a size limit of their own.
  *
@@ -33,10 +33,12 @@ public final class LiveTraces {
     /** The log records of a trace may have this fraction (1/n) of the limit for its spans. */
     private static final int RECORDS_ONE_IN = 4;
 
-    /** At the limit of live traces, they are checked for idleness at most this often. */
+    /**
+     * While the limit of live traces is reached, they are checked for idleness at most this often.
+     */
     private static final long CHECK_INTERVAL_MILLIS = 100;
 
-    /** What is admitted of a request; valid until the next. */
+    /** The admitted and refused spans of one request; valid until the next request. */
     public static final class Admission {
         /** Spans that are not admitted, ascending; the first {@link #refused} count. */
         public int[] refusedSpans = new int[0];
@@ -55,8 +57,9 @@ public final class LiveTraces {
         private int crossings;
 
         /**
-         * What to store instead of the request, without {@link #refusedSpans}: the request itself,
-         * or if it takes traces over the limit, a copy that ends with a marker span for each.
+         * Returns the batch to store, except for the {@link #refusedSpans}. That is the request
+         * itself, or a copy that ends with a marker span for each trace that it takes over the
+         * limit.
          */
         public SpanBatch marked(SpanBatch batch) {
             return crossings == 0
@@ -118,7 +121,7 @@ public final class LiveTraces {
 
     private final Admission admission = new Admission();
 
-    /** Traces that are live. */
+    /** Returns the number of live traces. */
     public int live() {
         return live;
     }
@@ -152,7 +155,7 @@ public final class LiveTraces {
                 : Duration.ofMillis(nextEndMillis - nowMillis);
     }
 
-    /** Makes room without waiting for the next sweep. */
+    /** Ends idle traces to make room, without waiting for the next sweep. */
     private void endIdleTraces(long nowMillis, long idleMillis, long liveMillis) {
         long soonest = liveMillis;
         for (int e = 0; e < ids.size(); e++) {
@@ -238,14 +241,14 @@ public final class LiveTraces {
         }
     }
 
-    /** Takes back what {@link #admit} counted last, because nothing of the request was stored. */
+    /** Reverts the last {@link #admit}, because nothing of its request was stored. */
     public void undo(SpanBatch batch) {
         for (int s = 0; s < admittedSpans; s++) {
             bytes[entryOfSpan[s]] -= batch.spanLength(s);
         }
     }
 
-    /** From now on only the bytes of what comes next count. */
+    /** Resets the byte counts, so that only later spans count towards the limit. */
     public void countAnew() {
         Arrays.fill(bytes, 0, ids.size(), 0);
     }

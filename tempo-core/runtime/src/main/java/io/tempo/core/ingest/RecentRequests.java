@@ -37,7 +37,7 @@ public final class RecentRequests {
     private final LongSupplier nanoTime;
     private final Counter repeated;
 
-    /** Oldest first. Guarded by this. */
+    /** The remembered requests, oldest first. Guarded by this. */
     private final SequencedMap<Key, Attempt> attempts = new LinkedHashMap<>();
 
     /** The memories that forget together with this one; see {@link #inFront}. */
@@ -59,9 +59,9 @@ public final class RecentRequests {
             boolean isRestored) {}
 
     /**
-     * An empty memory of requests.
+     * Creates an instance that remembers no request yet.
      *
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      * @param repeated counts the requests that are not stored again
      */
     public RecentRequests(long memoryBytes, LongSupplier nanoTime, Counter repeated) {
@@ -71,8 +71,9 @@ public final class RecentRequests {
     }
 
     /**
-     * An empty memory of the same size for an earlier stage of ingest. It forgets whatever this one
-     * is told to forget, since it would otherwise answer the requests that must be stored again.
+     * Creates an empty instance of the same size for an earlier stage of ingest. It forgets
+     * whatever this one is told to forget, since it would otherwise acknowledge requests that must
+     * be stored again.
      */
     public RecentRequests inFront(Counter repeatedThere) {
         RecentRequests front =
@@ -93,7 +94,7 @@ public final class RecentRequests {
     /**
      * Remembers spans that another process has stored. Pass older requests first.
      *
-     * @param age of the request; negative if the clock was set back
+     * @param age the request's age; negative if the clock was set back
      */
     public synchronized void restore(TenantId tenant, RequestPart part, Duration age) {
         if (age.compareTo(REMEMBERED) > 0 || part.spans().filter(BitSet::isEmpty).isPresent()) {
@@ -126,7 +127,8 @@ public final class RecentRequests {
             if (result.isPresent()) {
                 int[] missing = first.part.missing(batch.spanCount());
                 if (missing.length > 0) {
-                    // It is a request of its own, so it is stored once even after another crash.
+                    // The missing spans form a separate request, so they are stored only once even
+                    // after another crash.
                     return pushOnce(tenant, batch.select(missing), sink).withoutIndexes();
                 }
                 repeated.increment();

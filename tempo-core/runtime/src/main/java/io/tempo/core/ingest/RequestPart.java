@@ -26,8 +26,8 @@ public record RequestPart(Fingerprint request, Optional<BitSet> spans) {
     /**
      * Some spans of a request.
      *
-     * @param spans their ordinals, ascending. Those beyond the request, of marker spans, are
-     *     ignored
+     * @param spans the spans' ordinals, ascending. Those of marker spans, beyond the request's end,
+     *     are ignored
      */
     public static RequestPart of(SpanBatch request, int[] spans) {
         int count = request.spanCount();

@@ -12,12 +12,12 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
-/** The JVM's counterparts of the metrics of Go's runtime that Tempo's dashboards show. */
+/** Exports JVM equivalents of the Go runtime metrics that Tempo's dashboards show. */
 public final class GoRuntimeMetrics {
 
     private GoRuntimeMetrics() {}
 
-    /** Registers them. Goroutines are platform threads. */
+    /** Registers the metrics. Platform threads are reported as goroutines. */
     public static void bind(MeterRegistry registry) {
         Runtime runtime = Runtime.getRuntime();
         Gauge.builder(

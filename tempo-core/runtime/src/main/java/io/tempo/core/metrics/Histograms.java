@@ -8,7 +8,8 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * Buckets of durations and sizes. Without them a meter has no {@code _bucket} series on the page.
+ * Builds meters with histogram buckets for durations and sizes. Without buckets, a meter has no
+ * {@code _bucket} series.
  */
 public final class Histograms {
 

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The text of {@code /metrics}. Prometheus' Java client removes {@code _created} from the name of a
- * counter and appends {@code _total}, which it removes from a gauge's. The page restores Tempo's
- * names.
+ * Renders {@code /metrics} with Tempo's metric names. Prometheus' Java client would otherwise
+ * change them: it removes {@code _created} from a counter's name and appends {@code _total}, and
+ * removes {@code _total} from a gauge's.
  */
 public final class MetricsPage {
 

@@ -28,9 +28,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The limits of each tenant: what the runtime file says about it, else what the file says about
- * {@code *}, else the defaults. The keys that a tenant has set through the API {@linkplain #overlay
- * replace} these.
+ * Provides each tenant's limits: its entry in the runtime file, else that file's entry {@code *},
+ * else the defaults. The keys that a tenant has set through the API {@linkplain #overlay replace}
+ * these.
  *
  * <p>The file is looked at every {@code overrides.per_tenant_override_period}. A file that is wrong
  * or gone changes nothing: the limits stay as they were, and the reason is logged once.
@@ -90,14 +90,14 @@ public final class Overrides implements AutoCloseable {
         return overrides;
     }
 
-    /** The same limits for every tenant, for ever. */
+    /** Returns constant overrides that give every tenant the same limits. */
     public static Overrides of(OverrideLimits defaults) {
         UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
         OverridesConfig config = new OverridesConfig(defaults, "", Duration.ZERO, none, false);
         return new Overrides(config, _ -> TenantLimits.NONE, new SimpleMeterRegistry());
     }
 
-    /** What the tenant may do now. */
+    /** Returns a tenant's current limits. */
     public OverrideLimits forTenant(TenantId tenant) {
         OverrideLimits merged = overlaid.get(tenant);
         if (merged != null) {
@@ -152,7 +152,10 @@ public final class Overrides implements AutoCloseable {
         return new TreeSet<>(tenants.byTenant().keySet());
     }
 
-    /** What the runtime file says of a key of {@link #tenantsWithLimits}; null for others. */
+    /**
+     * Returns the runtime file's limits for a key of {@link #tenantsWithLimits}; null for other
+     * keys.
+     */
     public OverrideLimits ofRuntimeFile(String key) {
         return tenants.byTenant().get(key);
     }

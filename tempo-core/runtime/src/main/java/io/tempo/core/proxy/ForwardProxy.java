@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A proxy, and the servers that are reached without it, as Go's HTTP client understands them.
+ * An HTTP forward proxy, with the servers that bypass it, parsed as Go's HTTP client does.
  *
  * @param host a name or an address, an IPv6 one without brackets
  * @param user "" if the proxy needs no login
@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 public record ForwardProxy(
         Protocol protocol, String host, int port, String user, String password, String exceptions) {
 
-    /** What is spoken with the proxy itself. */
+    /** The protocol of the connection to the proxy itself. */
     public enum Protocol {
         HTTP(80),
         HTTPS(443),
@@ -55,7 +55,8 @@ public record ForwardProxy(
     /**
      * Reads the URL of a proxy.
      *
-     * @param key for errors, which do not show the URL: it may have a password
+     * @param key the configuration key, for errors; these do not show the URL, which may contain a
+     *     password
      * @return empty for an empty URL
      * @throws IOException if it is malformed
      */
@@ -178,7 +179,7 @@ public record ForwardProxy(
                 : ProxyConfig.connect(address(), user, password, tls);
     }
 
-    /** Without the login. */
+    /** Describes the proxy without its credentials. */
     @Override
     public String toString() {
         return host + ":" + port;

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The proxies of the clients that have no keys for one: the object stores and the issuer of tokens.
- * Where a scheme has no proxy, Java's system properties apply. Immutable.
+ * The proxies for the clients that have no proxy setting of their own: those of object stores and
+ * of the token issuer. Where a scheme has no proxy, Java's system properties apply. Immutable.
  */
 public final class HttpProxies extends ProxySelector {
 
@@ -36,8 +36,8 @@ public final class HttpProxies extends ProxySelector {
     /**
      * Uses these proxies, which speak plain HTTP.
      *
-     * @param plain for servers with {@code http}
-     * @param secure for servers with {@code https}
+     * @param plain the proxy for {@code http} URLs
+     * @param secure the proxy for {@code https} URLs
      */
     public HttpProxies(Optional<ForwardProxy> plain, Optional<ForwardProxy> secure) {
         this.plain = plain;
@@ -108,7 +108,10 @@ public final class HttpProxies extends ProxySelector {
                         : Proxy.NO_PROXY);
     }
 
-    /** What follows a server's name in an error, which may be its proxy's; "" without a proxy. */
+    /**
+     * Returns the note on the proxy that follows a server's name in errors, since the proxy may be
+     * at fault; "" without a proxy.
+     */
     public String route(URI server) {
         return select(server).getFirst().address() instanceof InetSocketAddress proxy
                 ? " through the proxy " + proxy.getHostString() + ":" + proxy.getPort()

@@ -81,7 +81,7 @@ public final class AuthGate implements DecoratingHttpServiceFunction {
     /** Connections whose last request was a query. Once closed, it closes those that are added. */
     private final ChannelGroup idle = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    /** A gate that counts its refusals in the registry. */
+    /** Creates a gate that counts its refusals in the registry. */
     public AuthGate(Rules rules, MeterRegistry metrics) {
         this.rules = rules;
         this.origins = new RequestOrigins(rules.allowedHosts());
@@ -89,7 +89,7 @@ public final class AuthGate implements DecoratingHttpServiceFunction {
         this.pushes = OutcomeCounter.ofPushes(metrics);
     }
 
-    /** A gate that asks for no credentials. */
+    /** Creates a gate that requires no credentials. */
     public static AuthGate open(boolean multitenancy) {
         return new AuthGate(
                 new Rules(
@@ -122,9 +122,10 @@ public final class AuthGate implements DecoratingHttpServiceFunction {
     }
 
     /**
-     * From now on, closes a client's connection after its next response, or at once if it is idle
-     * after a query, since Grafana does not retry a refused query. A load balancer of connections,
-     * such as a Kubernetes service, can only then move the client to another instance.
+     * Starts draining: closes each client's connection after its next response, or at once if it is
+     * idle after a query, since Grafana does not retry a refused query. Only then can a
+     * connection-level load balancer, such as a Kubernetes service, move the client to another
+     * instance.
      */
     public void drainConnections() {
         draining = true;
@@ -153,8 +154,8 @@ public final class AuthGate implements DecoratingHttpServiceFunction {
     }
 
     /**
-     * For a plain-text listener on localhost: refuses host names that are not local. Browsers speak
-     * HTTP/2 only over TLS, so gRPC clients may use any name.
+     * Returns a decorator that refuses non-local host names, for a plain-text listener on
+     * localhost. Browsers use HTTP/2 only over TLS, so gRPC clients may use any name.
      */
     DecoratingHttpServiceFunction localNamesOnly(String listenHost) {
         return (next, ctx, request) -> {

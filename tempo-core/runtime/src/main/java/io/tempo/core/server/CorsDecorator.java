@@ -50,8 +50,8 @@ public final class CorsDecorator {
     private CorsDecorator() {}
 
     /**
-     * For a receiver. Pages may send credentials, as {@code navigator.sendBeacon} always does: the
-     * answer to an export has nothing to protect.
+     * Returns the CORS decorator of a receiver. Pages may send credentials, as {@code
+     * navigator.sendBeacon} always does, because the response to an export has nothing to protect.
      */
     public static Function<HttpService, HttpService> forSpans(Optional<CorsConfig> config) {
         return config.filter(cors -> !cors.allowedOrigins().isEmpty())
@@ -60,9 +60,9 @@ public final class CorsDecorator {
     }
 
     /**
-     * For the query API, where {@code OPTIONS} never runs a query. Pages may send credentials only
-     * if their origins are named: otherwise every page that a user opens could read traces with the
-     * user's login.
+     * Returns the CORS decorator of the query API, where {@code OPTIONS} never runs a query. Pages
+     * may send credentials only if their origins are listed by name. Otherwise every page that a
+     * user opens could read traces with the user's login.
      */
     public static Function<HttpService, HttpService> forQueries(Optional<CorsConfig> config) {
         Function<HttpService, HttpService> cors =

@@ -10,7 +10,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 
 import io.grpc.Status;
 
-/** Refuses a request in the protocol that it speaks: HTTP, gRPC or gRPC-Web. */
+/** Builds the error response to a request in its own protocol: HTTP, gRPC or gRPC-Web. */
 public final class ErrorResponses {
 
     /** The web UI tells by the realm that this server asks for a token, and not a proxy. */

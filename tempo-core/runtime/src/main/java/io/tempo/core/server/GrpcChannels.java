@@ -27,10 +27,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * How one component calls another by gRPC, as a {@code grpc_client_config} says: TLS, with a
- * certificate of its own if the other one asks for it, and a limit on the size of answers. Calls
- * have no time limit but those that callers give them; a connection whose other end goes silent
- * is closed by {@link Keepalive}, which fails its calls. Thread-safe.
+ * Creates the gRPC clients with which one component calls another, from a {@code
+ * grpc_client_config}: TLS, a client certificate if the server asks for one, and a limit on the
+ * size of responses. Calls have only the timeouts that callers set. {@link Keepalive} closes a
+ * connection whose other end goes silent, which fails its calls. Thread-safe.
  */
 public final class GrpcChannels implements AutoCloseable {
 
@@ -58,7 +58,10 @@ public final class GrpcChannels implements AutoCloseable {
         this.connected = connected;
     }
 
-    /** As {@link #of(String, GrpcClientConfig, InternalToken)}, for calls without credentials. */
+    /**
+     * Creates channels for calls without credentials; see {@link #of(String, GrpcClientConfig,
+     * InternalToken)}.
+     */
     public static GrpcChannels of(String key, GrpcClientConfig config) throws IOException {
         return of(key, config, InternalToken.NONE);
     }
@@ -66,7 +69,7 @@ public final class GrpcChannels implements AutoCloseable {
     /**
      * Channels as configured.
      *
-     * @param key of the configuration, for errors: {@code querier.frontend_worker...}
+     * @param key the configuration key, for errors: {@code querier.frontend_worker...}
      * @param token sent with every call, for routes with {@link RoutePermission#INTERNAL}
      * @throws IOException naming the key of a file of certificates or keys that cannot be used
      */

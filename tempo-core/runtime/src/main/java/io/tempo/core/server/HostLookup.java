@@ -29,10 +29,10 @@ import java.util.concurrent.TimeoutException;
 record HostLookup(String host, Endpoint server, Duration timeout, ConnectedHosts connected)
         implements EndpointSelector {
 
-    /** A lookup that has run for this long is taken to hang. */
+    /** A lookup that has run for this long counts as hanging. */
     private static final Duration HANGING = Duration.ofMillis(500);
 
-    /** A lookup blocks, and callers may be event loops. */
+    /** Runs the lookups, because they block and callers may be event loops. */
     private static final Executor THREADS =
             Executors.newCachedThreadPool(
                     Thread.ofPlatform().name("lookup-", 0).daemon().factory());

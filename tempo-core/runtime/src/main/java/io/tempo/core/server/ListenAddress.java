@@ -8,18 +8,20 @@ import java.net.ServerSocket;
 import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.Optional;
 
-/** Addresses as the configuration writes them. */
+/** Parses the listen addresses in the configuration. */
 public final class ListenAddress {
 
     private ListenAddress() {}
 
-    /** Of {@code host:port}, where no host stands for all interfaces. */
+    /** Parses {@code host:port}; an empty host means all interfaces. */
     public static InetSocketAddress of(String endpoint) {
         int colon = endpoint.lastIndexOf(':');
         return of(endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1)));
     }
 
-    /** Of a host, "" for all interfaces, an IPv6 address in brackets or without. */
+    /**
+     * Creates an address. The host is "" for all interfaces, and an IPv6 address may have brackets.
+     */
     public static InetSocketAddress of(String host, int port) {
         String bare = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
         return bare.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(bare, port);

@@ -33,8 +33,8 @@ import java.util.List;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * How a listener speaks: in the clear, or TLS alone, with or without certificates of clients.
- * Files of certificates are reloaded while it listens. Thread-safe.
+ * The TLS settings of a listener: plain text, or TLS with or without client certificates.
+ * Certificate files are reloaded while it listens. Thread-safe.
  */
 public final class ListenerTls {
 
@@ -95,12 +95,12 @@ public final class ListenerTls {
     }
 
     /**
-     * Of the process' own listeners.
+     * Loads the TLS settings of one of the server's own listeners.
      *
-     * @param key of the block: {@code server.http_tls_config}
+     * @param key the configuration key of the block: {@code server.http_tls_config}
      * @param ciphers names as of the IANA, those of Go included; empty for Java's defaults
-     * @param minVersion {@code VersionTLS12} or the like; "" for the default. What is older than
-     *     1.2 is not spoken.
+     * @param minVersion a name such as {@code VersionTLS12}; "" for the default. Versions before
+     *     1.2 are never used.
      * @throws IOException naming the key, and the file, that cannot be used
      */
     public static ListenerTls of(
@@ -157,9 +157,10 @@ public final class ListenerTls {
     }
 
     /**
-     * Of a receiver.
+     * Loads the TLS settings of a receiver.
      *
-     * @param key of the block: {@code distributor.receivers.otlp.protocols.http.tls}
+     * @param key the configuration key of the block: {@code
+     *     distributor.receivers.otlp.protocols.http.tls}
      * @throws IOException naming the key, and the file, that cannot be used
      */
     public static ListenerTls of(String key, ReceiversConfig.Tls config) throws IOException {
@@ -180,7 +181,7 @@ public final class ListenerTls {
         return pem;
     }
 
-    /** Makes a server listen at an address, in this way. */
+    /** Makes a server listen at an address with these TLS settings. */
     @SuppressWarnings("deprecation") // without "unsafe" ciphers, Armeria demands RSA with AES-128
     void listen(ServerBuilder server, InetSocketAddress address, MeterRegistry metrics) {
         if (!enabled()) {

@@ -7,7 +7,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 
 import io.grpc.Status;
 
-/** The answer to requests for a path that a server does not have. */
+/** The response to requests for a path that a server does not have. */
 public final class NotFoundResponse {
 
     private NotFoundResponse() {}

@@ -14,8 +14,8 @@ import io.tempo.core.model.GoDuration;
 import java.time.Duration;
 
 /**
- * Answers to requests that no service answers, because nothing is at their path, they are no proper
- * HTTP, they are too large, or they time out: one line of plain text. Thread-safe.
+ * Responds with one line of plain text to requests that reach no service, because their path is
+ * unknown, or they are malformed, too large or timed out. Thread-safe.
  */
 public final class PlainTextErrorHandler implements ServerErrorHandler {
 

@@ -5,17 +5,17 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 
-/** Answers in {@code text/plain; charset=utf-8}. */
+/** Builds responses in {@code text/plain; charset=utf-8}. */
 public final class PlainTextResponses {
 
     private PlainTextResponses() {}
 
-    /** An answer with exactly this body. */
+    /** Returns a response with exactly this body. */
     public static HttpResponse of(HttpStatus status, String body) {
         return aggregated(status, body).toHttpResponse();
     }
 
-    /** An answer with this text and a line break. */
+    /** Returns a response with this text and a line break. */
     public static HttpResponse line(HttpStatus status, String text) {
         return of(status, text + "\n");
     }

@@ -119,7 +119,7 @@ public final class RequestBody implements AutoCloseable {
         return budget.used() + more <= budget.limit() / BELIEVED_ONE_IN;
     }
 
-    /** Gives the memory back. */
+    /** Releases the body's memory. */
     @Override
     public void close() {
         budget.release(acquired);
@@ -151,7 +151,7 @@ public final class RequestBody implements AutoCloseable {
     }
 
     /**
-     * The same for a body that begins with its length.
+     * Collects a body that is prefixed with its length.
      *
      * @param framedLength gives the body's length from its first piece; -1 if that does not tell
      * @param tooLarge gives the refusal of a length
@@ -255,8 +255,8 @@ public final class RequestBody implements AutoCloseable {
         }
 
         /**
-         * What still comes is dropped; cancelling instead would reset the stream before its answer
-         * is out.
+         * Fails the request, and discards the rest of its body. Cancelling instead would reset the
+         * stream before the response is sent.
          */
         private void fail(Throwable cause) {
             body.close();

@@ -23,7 +23,7 @@ final class RequestOrigins {
     private final String machine = lowerCase(HostName.get());
 
     /**
-     * Rules for a server.
+     * Creates the rules for a server with these allowed host names.
      *
      * @param allowedHosts other names of the server, as {@code host} or {@code host:port}; {@code
      *     *} for any name
@@ -79,7 +79,10 @@ final class RequestOrigins {
                 || allowedHosts.stream().anyMatch(own -> own.equals("*") || host(own).equals(host));
     }
 
-    /** Without the port, and without the dot that ends a fully qualified name. */
+    /**
+     * Extracts the host from an authority, without the port and without the trailing dot of a fully
+     * qualified name.
+     */
     private static String host(String authority) {
         int colon = authority.lastIndexOf(':');
         String host =

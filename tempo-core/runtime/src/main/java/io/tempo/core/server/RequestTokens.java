@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The places where a request carries its token. A URL is never one of them. */
+/** Extracts the token from a request. A token in a URL is never accepted. */
 public final class RequestTokens {
 
     private static final String COOKIE = "tempo_token";

@@ -24,7 +24,7 @@ import java.util.function.Function;
  */
 public enum RoutePermission implements Function<HttpService, HttpService> {
 
-    /** No credentials: readiness, the version, the files of the UI. */
+    /** Needs no credentials: readiness, the version, and the files of the UI. */
     OPEN,
 
     /** The process's own metrics: open, unless the configuration protects them. */
@@ -36,26 +36,28 @@ public enum RoutePermission implements Function<HttpService, HttpService> {
     /** Reads traces, series or limits of tenants. */
     READ,
 
-    /** As {@link #READ}, but refused to pages of other sites, as the MCP specification demands. */
+    /**
+     * Like {@link #READ}, but refused to pages of other sites, as the MCP specification requires.
+     */
     MCP,
 
     /** Changes the limits of a tenant, or reads its redactions. */
     ADMIN,
 
     /**
-     * As {@link #ADMIN}, but also admits the role {@code read}. The service decides whether that is
-     * enough for the tenant, with {@link Requester#requireAdmin}.
+     * Like {@link #ADMIN}, but also admits the role {@code read}. The service decides whether that
+     * is enough for the tenant, with {@link Requester#requireAdmin}.
      */
     ADMIN_OR_READ,
 
     /**
-     * As {@link #ADMIN}, for a route that deletes traces permanently: {@link
+     * Like {@link #ADMIN}, for a route that deletes traces permanently: {@link
      * PermanentDeletionPolicy} must allow the request too.
      */
     PERMANENT_DELETION,
 
     /**
-     * As {@link #ADMIN_OR_READ}, for a route that deletes permanently only if a pin is the last
+     * Like {@link #ADMIN_OR_READ}, for a route that deletes permanently only if a pin is the last
      * copy of a span. In that case the service calls {@link PermanentDeletionPolicy#authorize}.
      */
     UNPIN,

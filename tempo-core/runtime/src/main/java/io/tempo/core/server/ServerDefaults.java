@@ -30,34 +30,40 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** What all servers of the project have in common. */
+/**
+ * Builds Armeria servers with the settings that all listeners share: limits, TLS, authentication
+ * and graceful shutdown.
+ */
 public final class ServerDefaults {
 
     private static final Logger log = LoggerFactory.getLogger(ServerDefaults.class);
 
-    /** For what is not worth waiting for in requests, but belongs to their end. */
+    /** The quiet period of a graceful shutdown, in which finished requests can clean up. */
     private static final Duration QUIET = Duration.ofMillis(20);
 
-    /** For requests that are on their way while their client is told that the server stops. */
+    /**
+     * The time for requests that are already in flight while their client is told that the server
+     * is stopping.
+     */
     private static final Duration DRAIN = Duration.ofMillis(100);
 
-    /** Of one port: a connection holds about 10 kB of heap, also while it is idle. */
+    /** The most connections on one port. Each holds about 10 kB of heap, even while it is idle. */
     private static final int MAX_CONNECTIONS =
             Math.clamp(Runtime.getRuntime().maxMemory() >> 16, 1_000, Integer.MAX_VALUE);
 
     /**
-     * Of all headers of a request. Grafana sends two tokens of single sign-on, which list the
-     * user's groups and may have 64 KiB each, and proxies add their cookies.
+     * The size limit of all headers of a request. Grafana sends two single sign-on tokens, which
+     * list the user's groups and may have 64 KiB each, and proxies add their cookies.
      */
     private static final int MAX_HEADER_BYTES = 256 << 10;
 
     private ServerDefaults() {}
 
     /**
-     * A server that listens at an address.
+     * Returns the builder of a server that listens at an address.
      *
      * @param gate checks all its requests
-     * @param stopTime how long running requests may take to end once it is told to stop
+     * @param stopTime how long running requests may take to finish once the server is stopping
      * @throws IllegalArgumentException if the address has a host that there is not
      */
     public static ServerBuilder builder(
@@ -170,7 +176,7 @@ public final class ServerDefaults {
         if (message == null) {
             return failure.toString();
         }
-        // As Netty's native transports say it: bind(..) failed with error(-98): Address already…
+        // Netty's native transports report: bind(..) failed with error(-98): Address already…
         int system = message.startsWith("bind(") ? message.indexOf("): ") + 3 : 0;
         return message.substring(system);
     }

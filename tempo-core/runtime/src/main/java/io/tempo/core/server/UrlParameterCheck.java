@@ -12,13 +12,13 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Makes an administrative route refuse URL parameters that it does not know, or gets twice, with
- * 400. Ignoring one such as {@code dryRun=true} would change or delete more than the client asked
- * for. Receivers and queries do without this: their clients add parameters of their own, and
- * exporters never retry a 400. {@link RoutePermission} goes outside of this decorator. Immutable.
+ * Makes an administrative route refuse unknown or repeated URL parameters with 400. Ignoring one
+ * such as {@code dryRun=true} would change or delete more than the client asked for. Receivers and
+ * queries do not use this check: their clients add their own parameters, and exporters never retry
+ * a 400. Apply {@link RoutePermission} outside this decorator. Immutable.
  *
  * @param known the parameters that the route reads
- * @param advice for the error: where the route's other input belongs
+ * @param advice a hint for the error message on where the route's other input belongs
  */
 public record UrlParameterCheck(List<String> known, String advice)
         implements Function<HttpService, HttpService> {
@@ -31,7 +31,7 @@ public record UrlParameterCheck(List<String> known, String advice)
         known = List.copyOf(known);
     }
 
-    /** For a route that reads no URL parameter. */
+    /** Creates the check for a route that reads no URL parameter. */
     public static UrlParameterCheck none(String advice) {
         return new UrlParameterCheck(List.of(), advice);
     }

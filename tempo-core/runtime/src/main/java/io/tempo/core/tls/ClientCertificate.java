@@ -25,7 +25,7 @@ final class ClientCertificate extends X509ExtendedKeyManager {
     private volatile Aliased previous;
 
     /**
-     * Loads them.
+     * Loads the certificate and its key.
      *
      * @param source gives the certificate, and then the key
      * @throws IOException naming the key, and the file, that cannot be used

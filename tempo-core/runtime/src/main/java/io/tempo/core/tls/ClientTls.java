@@ -21,16 +21,16 @@ import javax.net.ssl.X509KeyManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * The TLS of a client, loaded and checked. Tempo, Prometheus and the Collector each have their own
- * keys for it. All factories take the key of the block, and throw an {@link IOException} that names
- * the key and the file that cannot be used. The files are read again for each handshake, so renewed
- * certificates need no restart. Thread-safe.
+ * The loaded and validated TLS settings of a client. Tempo, Prometheus and the Collector each have
+ * their own configuration keys for them. All factory methods take the block's key, and throw an
+ * {@link IOException} that names the key and the unusable file. The files are read again for each
+ * handshake, so renewed certificates need no restart. Thread-safe.
  *
  * @param identity the client's certificate and key
  * @param authorities to trust; empty for the {@link SystemTrustStore}
  * @param skipVerify whether any certificate of a server is accepted
  * @param serverName that the server's certificate must have; "" for the host's. Callers apply it
- * @param ciphers as Java names them; empty for the defaults
+ * @param ciphers the cipher suites by their Java names; empty for the defaults
  */
 public record ClientTls(
         Optional<X509KeyManager> identity,
@@ -43,7 +43,7 @@ public record ClientTls(
     /** The system's authorities, and no certificate of the client. */
     public static final ClientTls DEFAULT = trusting(Optional.empty());
 
-    /** From Tempo's {@code tls_*} keys. */
+    /** Loads the settings from Tempo's {@code tls_*} keys. */
     public static ClientTls of(String block, ClientTlsConfig tls) throws IOException {
         return new ClientTls(
                 identity(
@@ -59,7 +59,7 @@ public record ClientTls(
                 TlsCiphers.protocols(tls.tlsMinVersion().equals("VersionTLS13")));
     }
 
-    /** From the Collector's {@code tls}. */
+    /** Loads the settings from the Collector's block {@code tls}. */
     public static ClientTls of(String block, KafkaReceiverConfig.Tls tls) throws IOException {
         return new ClientTls(
                 identity(block, "cert_file", tls.certFile(), "key_file", tls.keyFile()),
@@ -70,7 +70,7 @@ public record ClientTls(
                 TlsCiphers.protocols(tls.minVersion().equals("1.3")));
     }
 
-    /** From Prometheus' {@code tls_config}, which also takes PEM as text. */
+    /** Loads the settings from Prometheus' {@code tls_config}, which also accepts inline PEM. */
     public static ClientTls of(String block, RemoteWriteConfig.Tls tls) throws IOException {
         boolean hasCertificate = !tls.cert().isEmpty() || !tls.certFile().isEmpty();
         if (hasCertificate != (tls.key().isSet() || !tls.keyFile().isEmpty())) {
@@ -101,7 +101,7 @@ public record ClientTls(
     }
 
     /**
-     * From a single key that names a file of authorities.
+     * Loads settings that only trust the certificate authorities in a file.
      *
      * @param file "" for the system's
      */
@@ -176,7 +176,7 @@ public record ClientTls(
         return parameters;
     }
 
-    /** Without the private key. */
+    /** Describes the settings without the private key. */
     @Override
     public String toString() {
         return "TLS " + protocols;

@@ -76,7 +76,7 @@ public record PemSource(String name, String pem) {
     /**
      * The content of a file.
      *
-     * @param key of the configuration that names it
+     * @param key the configuration key that names the file
      * @throws IOException naming the key, the file and the reason
      */
     public static PemSource read(String key, String file) throws IOException {
@@ -96,7 +96,7 @@ public record PemSource(String name, String pem) {
     }
 
     /**
-     * A certificate, with those that vouch for it, and its key.
+     * Parses a certificate chain and its private key.
      *
      * @throws IOException if they are not, do not belong together, or cannot be used for TLS
      */
@@ -179,7 +179,7 @@ public record PemSource(String name, String pem) {
             }
         }
         if (readable.isEmpty()) {
-            // This reads a file in DER, or else says what is wrong.
+            // This reads a file in DER format, or else reports what is wrong.
             return certificates();
         }
         if (!damaged.isEmpty()) {
@@ -192,7 +192,10 @@ public record PemSource(String name, String pem) {
         return CERTIFICATE.matcher(trimmed()).results().map(MatchResult::group).toList();
     }
 
-    /** One file may have both the certificates and the key, which Java's parser refuses. */
+    /**
+     * Returns the content without private keys. One file may have both certificates and a key,
+     * which Java's parser refuses.
+     */
     private ByteArrayInputStream withoutKeys() {
         List<String> blocks = certificateBlocks();
         String text = blocks.isEmpty() ? pem : String.join("\n", blocks);
@@ -207,7 +210,7 @@ public record PemSource(String name, String pem) {
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** Without the content, which may be a private key. */
+    /** Describes the source without its content, which may be a private key. */
     @Override
     public String toString() {
         return name;

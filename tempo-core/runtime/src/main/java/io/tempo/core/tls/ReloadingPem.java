@@ -24,7 +24,7 @@ public final class ReloadingPem<T> {
         List<PemSource> read() throws IOException;
     }
 
-    /** Makes the value of the files. */
+    /** Parses the files into the value. */
     @FunctionalInterface
     public interface Parser<T> {
         T parse(List<PemSource> files) throws IOException;
@@ -66,7 +66,7 @@ public final class ReloadingPem<T> {
         }
     }
 
-    /** As {@link #value}, after a {@link #reload} whose failure is only logged. */
+    /** Calls {@link #reload}, only logs its failure, and returns the {@link #value}. */
     synchronized T reloaded() {
         try {
             reload();

@@ -15,8 +15,8 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The authorities that a client trusts, which it asks for at each handshake. Java's own trust
- * manager does the checks, including that of the server's name. Thread-safe.
+ * A trust manager that fetches the client's trusted certificate authorities at each handshake.
+ * Java's own trust manager does the checks, including that of the server's name. Thread-safe.
  */
 final class ReloadingTrustManager extends X509ExtendedTrustManager {
 

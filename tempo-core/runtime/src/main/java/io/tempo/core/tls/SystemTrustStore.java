@@ -29,8 +29,8 @@ import javax.net.ssl.TrustManagerFactorySpi;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * What clients without authorities of their own trust: those of Java, of the system's bundle, of
- * {@code SSL_CERT_FILE} and of {@code SSL_CERT_DIR}. They are read once, at the first handshake.
+ * The certificate authorities that clients trust by default: those of Java, of the system's bundle,
+ * of {@code SSL_CERT_FILE} and of {@code SSL_CERT_DIR}. They are read once, at the first handshake.
  * Libraries create their own clients, so this replaces Java's default. Thread-safe.
  */
 public final class SystemTrustStore extends Provider {
@@ -38,7 +38,7 @@ public final class SystemTrustStore extends Provider {
     private static final long serialVersionUID = 1;
     private static final String ALGORITHM = "SystemPKIX";
 
-    /** Of Debian and Alpine, Red Hat, SUSE, and macOS. */
+    /** The paths of the CA bundles of Debian and Alpine, Red Hat, SUSE, and macOS. */
     private static final List<String> BUNDLES =
             List.of(
                     "/etc/ssl/certs/ca-certificates.crt",

@@ -46,11 +46,11 @@ public final class TlsCiphers {
     }
 
     /**
-     * The suites to enable for a configured list, by Java's names. As in Go, the list restricts
-     * TLS 1.2, so the suites of TLS 1.3 are added unless it names one. Suites that Java has
-     * disabled are skipped with a warning.
+     * The suites to enable for a configured list, by Java's names. As in Go, the list restricts TLS
+     * 1.2, so the suites of TLS 1.3 are added unless it names one. Suites that Java has disabled
+     * are skipped with a warning.
      *
-     * @param key of the configuration, for errors
+     * @param key the configuration key, for errors
      * @throws IOException if a name is unknown, or Java has disabled all of the suites
      */
     public static List<String> known(String key, List<String> names) throws IOException {

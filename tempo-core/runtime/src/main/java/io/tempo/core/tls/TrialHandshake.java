@@ -13,8 +13,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * Begins a TLS handshake in memory. Java loads keys with which its TLS cannot sign, such as RSA
- * with 512 bits, and would notice only when a peer connects.
+ * Checks that a key is usable by starting a TLS handshake in memory. Java loads keys with which its
+ * TLS cannot sign, such as RSA with 512 bits, and would notice only when a peer connects.
  */
 final class TrialHandshake {
 
@@ -37,7 +37,7 @@ final class TrialHandshake {
                 task = server.getDelegatedTask()) {
             task.run();
         }
-        // This throws the failure of a task.
+        // wrap() rethrows the failure of a delegated task.
         server.wrap(nothing, packet.clear());
     }
 

@@ -11,14 +11,14 @@ import java.util.UUID;
 /**
  * The metadata that a merged block inherits from its inputs.
  *
- * @param start of the earliest input, as its meta says
- * @param end of the latest input, as its meta says
+ * @param start the start of the earliest input, from its metadata
+ * @param end the end of the latest input, from its metadata
  * @param latestStartNanos the highest {@link BlockMeta#latestStartNanos} of the inputs
  * @param level compaction level of the merged block
  * @param replicationFactor 0 if an input has none: such blocks are where the duplicates of Tempo 2
  *     are looked for. Otherwise 1
  * @param replaces the inputs, and the blocks that these replaced
- * @param retentionApplied that of the inputs if all have the same, else empty
+ * @param retentionApplied the inputs' value if all have the same, else empty
  * @param origin the least certain of the inputs' origins
  * @param hasPossibleDuplicates whether an input has
  */
@@ -71,7 +71,7 @@ public record BlockLineage(
                 inputs.stream().anyMatch(BlockMeta::hasPossibleDuplicates));
     }
 
-    /** The same for a merge that drops the expired traces of all inputs. */
+    /** Returns a copy for a merge that drops the expired traces of all inputs. */
     public BlockLineage withRetentionApplied(String rules) {
         return new BlockLineage(
                 start,
@@ -85,7 +85,7 @@ public record BlockLineage(
                 hasPossibleDuplicates);
     }
 
-    /** The same for a rewrite that drops all spans which the originals of its input have. */
+    /** Returns a copy for a rewrite that drops all spans that its input's originals also have. */
     public BlockLineage asDeduplicated() {
         return new BlockLineage(
                 start,

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What {@code meta.json} says of a block.
+ * The metadata of a block, as stored in its {@code meta.json}.
  *
  * @param format name of the layout; see {@link #version()}
  * @param blockId also the name of the block's folder
@@ -22,13 +22,13 @@ import java.util.UUID;
  * @param size bytes of {@code data.parquet}
  * @param compactionLevel 0 for blocks made from received data, one more than its inputs otherwise
  * @param totalRecords row groups. Other writers may state one too many: trust the footer
- * @param bloomShards as stated; see {@link #bloomShardCount()}
+ * @param bloomShards the stored value; see {@link #bloomShardCount()}
  * @param footerSize bytes of the Thrift footer, without the 8 bytes after it; 0 if unknown
  * @param dedicatedColumns attributes with columns of their own, in slot order
  * @param replicationFactor 1; 0 in the blocks of Tempo 2's ingesters, also after a merge
- * @param replaces blocks whose content is in this one, or was left out of it on purpose: whoever
- *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
- *     write any
+ * @param replaces the blocks whose content is in this one, or was left out on purpose. A reader
+ *     that finds both reads only this one. Blocks that were deleted long ago may be missing, and
+ *     Tempo does not write this field
  * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
  * @param latestStartNanos when the last trace starts, in unix nanoseconds, if that is after {@code
  *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6
@@ -36,7 +36,7 @@ import java.util.UUID;
  *     Tempo and up to 0.8. Queries rely on it, redactions never do
  * @param retentionApplied names the rules of {@code trace_retention} whose traces were dropped from
  *     it; empty if none were, or if that is not known
- * @param recordedOrigin as a rewrite has recorded it; see {@link BlockOrigin#of}
+ * @param recordedOrigin the origin that a rewrite has recorded; see {@link BlockOrigin#of}
  * @param hasPossibleDuplicates whether a retry may have stored some of its spans on another replica
  *     too. Only one of the two copies need be marked; a rewrite that removes duplicates clears it
  * @param options Tempo's, which name optional columns; a rewrite drops both
@@ -85,7 +85,7 @@ public record BlockMeta(
         options = Map.copyOf(options);
     }
 
-    /** A block without the facts that only a rewrite records. */
+    /** Creates metadata without the fields that only a rewrite records. */
     public BlockMeta(
             String format,
             UUID blockId,
@@ -128,7 +128,7 @@ public record BlockMeta(
                 Map.of());
     }
 
-    /** A block that takes the place of no others. */
+    /** Creates the metadata of a block that replaces no others. */
     public BlockMeta(
             String format,
             UUID blockId,
@@ -170,7 +170,7 @@ public record BlockMeta(
         return BlockVersion.ofFormat(format);
     }
 
-    /** Where the time range that this states begins, in unix nanoseconds. */
+    /** Returns the start of the block's time range, in Unix nanoseconds. */
     public long startNanos() {
         return nanos(startTime, 0);
     }
@@ -183,7 +183,10 @@ public record BlockMeta(
         return nanos(endTime, endTime.getNano() == 0 ? 999_999_999 : 0);
     }
 
-    /** No trace starts later than this, in unix nanoseconds. Its end is no such bound. */
+    /**
+     * Returns an upper bound on the start times of the block's traces, in Unix nanoseconds. The
+     * block's end time is not such a bound.
+     */
     public long startsByNanos() {
         return Math.max(endNanos(), latestStartNanos);
     }
@@ -212,12 +215,12 @@ public record BlockMeta(
         return bloomShards == 0 ? BloomFilter.LEGACY_SHARDS : bloomShards;
     }
 
-    /** The same with another list of the blocks that it replaces. */
+    /** Returns a copy with another list of the blocks that it replaces. */
     public BlockMeta withReplaces(List<UUID> blocks) {
         return with(blocks, hashRange);
     }
 
-    /** The same with another hash range. */
+    /** Returns a copy with another hash range. */
     public BlockMeta withHashRange(HashRange range) {
         return with(replaces, range);
     }

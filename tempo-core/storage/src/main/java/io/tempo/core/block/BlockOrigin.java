@@ -7,7 +7,7 @@ import java.util.Arrays;
  * another block too. A merged block has the last of its inputs' origins, in this order.
  */
 public enum BlockOrigin {
-    /** This project has received all spans. */
+    /** All spans were received by this server, not by Tempo. */
     RECEIVED("received"),
 
     /** Tempo may have written spans, but no other block of this origin has them. */

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Where the objects of one block go. They are opened one after another, each when the one before is
- * closed; {@link #publish} comes last. Not thread-safe.
+ * The destination of one block's objects. They are opened one at a time, each after the previous
+ * one is closed; {@link #publish} comes last. Not thread-safe.
  */
 @FunctionalInterface
 public interface BlockSink {
@@ -28,8 +28,8 @@ public interface BlockSink {
     }
 
     /**
-     * Nothing more is written: an object that was opened and not closed is not to exist. A sink
-     * without anything to let go of need not do anything.
+     * Aborts the block: an object that was opened but not closed must not be stored. A sink that
+     * holds no resources need not do anything.
      */
     default void giveUp() {}
 }

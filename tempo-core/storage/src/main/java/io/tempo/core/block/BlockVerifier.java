@@ -31,7 +31,7 @@ public final class BlockVerifier {
     private final String name;
     private final List<String> damage = new ArrayList<>();
 
-    /** Null where a shard cannot be read. */
+    /** The Bloom filter's shards; null where a shard cannot be read. */
     private final List<BloomShard> bloom = new ArrayList<>();
 
     private TraceId last;

@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes a block of any size: sorted traces are {@linkplain #add added} piece by piece, {@link
- * #finish} writes all objects but one and gives the meta, and {@link #publish} writes that, from
- * which moment the block exists. How the traces were divided into pieces does not show.
+ * Writes a Parquet block of any size. Sorted traces are {@linkplain #add added} in batches, {@link
+ * #finish} writes all objects except {@code meta.json}, and {@link #publish} writes that, which
+ * makes the block exist. The result does not depend on how the traces were divided into batches.
  *
- * <p>In memory are the traces of the row group that is being filled, and 16 bytes for each trace.
- * Not thread-safe. After an exception the block can only be closed.
+ * <p>It holds the traces of the current row group in memory, and 16 bytes for each earlier trace.
+ * Not thread-safe. After an exception the writer can only be closed.
  */
 public final class BlockWriter implements AutoCloseable {
 
@@ -50,7 +50,7 @@ public final class BlockWriter implements AutoCloseable {
     /**
      * Begins a block.
      *
-     * @throws IOException what the sink throws
+     * @throws IOException if the sink fails
      */
     public BlockWriter(BlockSpec spec, BlockSink sink) throws IOException {
         this(spec, sink, RowGroupSplitter.MAX_COPIED_BYTES);
@@ -75,15 +75,15 @@ public final class BlockWriter implements AutoCloseable {
     /**
      * Writes a whole block of the traces of some columns.
      *
-     * @return what {@code meta.json} says
-     * @throws IOException what the sink throws; the block does not exist then
+     * @return the block's metadata
+     * @throws IOException if the sink fails; the block then does not exist
      */
     public static BlockMeta write(SpanColumns columns, BlockSpec spec, BlockSink sink)
             throws IOException {
         return write(columns, TraceLayout.of(columns), spec, sink);
     }
 
-    /** Writes a whole block of the traces of a layout of the columns; else as the other. */
+    /** Writes a whole block of the traces in a layout of the columns. */
     public static BlockMeta write(
             SpanColumns columns, TraceLayout layout, BlockSpec spec, BlockSink sink)
             throws IOException {
@@ -103,10 +103,10 @@ public final class BlockWriter implements AutoCloseable {
     /**
      * Adds some of the traces.
      *
-     * @param from position of the first in the layout
-     * @param to position after the last
+     * @param from the position of the first trace in the layout
+     * @param to the position after the last trace
      * @throws IllegalArgumentException if they do not follow those that were added before
-     * @throws IOException what the sink throws
+     * @throws IOException if the sink fails
      */
     public void add(SortedTraces traces, int from, int to) throws IOException {
         if (meta != null) {
@@ -155,7 +155,7 @@ public final class BlockWriter implements AutoCloseable {
         written.addRowGroup(ids, count);
     }
 
-    /** Says that the merged row groups may have log records. */
+    /** Records that the merged row groups may have log records. */
     public void noteLogRecords() {
         mayHaveLogRecords = true;
     }
@@ -166,11 +166,11 @@ public final class BlockWriter implements AutoCloseable {
     }
 
     /**
-     * Ends the block's contents and makes them safe; nothing can be added afterwards.
+     * Completes the block's data and makes it durable; nothing can be added afterwards.
      *
-     * @return what {@code meta.json} will say; its times are those of the data, within the bounds
-     *     of the spec, or those of the blocks that it is merged from
-     * @throws IOException what the sink throws
+     * @return the metadata that {@link #publish} will write. Its times are those of the data,
+     *     within the bounds of the spec, or those of the blocks that it is merged from
+     * @throws IOException if the sink fails
      */
     public BlockMeta finish() throws IOException {
         if (meta != null) {
@@ -196,9 +196,9 @@ public final class BlockWriter implements AutoCloseable {
     }
 
     /**
-     * Makes the finished block exist.
+     * Publishes the finished block by writing its {@code meta.json}.
      *
-     * @throws IOException what the sink throws; it is not known then whether the block exists
+     * @throws IOException if the sink fails; it is then unknown whether the block exists
      */
     public void publish() throws IOException {
         if (meta == null || published) {
@@ -212,9 +212,9 @@ public final class BlockWriter implements AutoCloseable {
     }
 
     /**
-     * Gives up the block unless it is published: an object that is not whole leaves no trace. Those
-     * that are stay, invisible without the meta, since others may be writing the same block; who
-     * knows that nobody does deletes them.
+     * Aborts the block unless it is published. An incomplete object is discarded. Complete objects
+     * stay, invisible without {@code meta.json}, since other processes may be writing the same
+     * block. A caller that knows otherwise deletes them.
      */
     @Override
     public void close() {
@@ -225,7 +225,7 @@ public final class BlockWriter implements AutoCloseable {
     }
 
     private void writeObject(String name, byte[] content) throws IOException {
-        // Closing is what makes an object exist: not after a failure.
+        // Closing the stream creates the object, so it must not be closed after a failure.
         OutputStream out = sink.open(name);
         out.write(content);
         out.close();

@@ -32,7 +32,7 @@ import java.util.Map;
  */
 public final class DedicatedColumnChooser {
 
-    /** Fewer spans are not a representative sample. */
+    /** The fewest spans that make a representative sample. */
     private static final int MIN_SPANS = 1_000;
 
     /** An attribute is frequent if one in this many spans, resources or events has it. */
@@ -162,7 +162,10 @@ public final class DedicatedColumnChooser {
         return 2 * weighted + (column.type() == DedicatedColumn.Type.INT ? 1 : 0);
     }
 
-    /** By string id of the key; short, since keys are among the first texts. */
+    /**
+     * Counts the attributes of a type, indexed by the key's string ID. The array is short, since
+     * keys are among the first strings.
+     */
     private static int[] countByKey(Owners owners, byte type) {
         int[] keys = owners.attributes.key();
         byte[] types = owners.attributes.type();

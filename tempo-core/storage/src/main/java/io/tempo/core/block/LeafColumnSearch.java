@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 
-/** One search of {@link TraceTable#tracesWith} in the leaves of a row group. */
+/** Implements one {@link TraceTable#tracesWith} search on the leaf columns of a row group. */
 final class LeafColumnSearch {
-    /** With more than this part of the rows, whole columns are cheaper. */
+    /** If more than 1/n of the rows are needed, reading whole columns is cheaper. */
     private static final int MAX_ROWS_PART = 3;
 
     /** Rows whose texts are in memory at a time. */

@@ -131,7 +131,10 @@ final class OutlineSpanAssembler {
         return new InternedStrings(b, data.strings(), data.valueCount());
     }
 
-    /** Where the events or links of each span begin, and one more; null if there are none. */
+    /**
+     * Returns where each span's events or links begin, followed by their end; null if there are
+     * none.
+     */
     private int[] starts(int leaf, int spans) throws IOException {
         LeafData data = rows.mayHaveValues(leaf) ? rows.read(leaf) : null;
         return data == null || data.valueCount() == 0

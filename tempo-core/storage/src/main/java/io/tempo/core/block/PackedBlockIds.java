@@ -10,7 +10,7 @@ import java.util.UUID;
 /** An immutable list of ids that takes 16 bytes for each; block lists hold millions of them. */
 final class PackedBlockIds extends AbstractList<UUID> implements RandomAccess {
 
-    /** A poll holds the old and the new block list at the same time. */
+    /** Shares equal lists, because a poll holds the old and the new block list at the same time. */
     private static final Interner<PackedBlockIds> SHARED = Interner.newWeakInterner();
 
     private final long[] halves;

@@ -26,7 +26,7 @@ public final class RowCopier {
     private RowCopier() {}
 
     /**
-     * Makes the file, with one row group.
+     * Writes the file, which has one row group.
      *
      * @param rows at least one
      * @return empty if its pages would take more than {@code maxBytes}

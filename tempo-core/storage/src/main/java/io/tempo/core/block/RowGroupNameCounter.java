@@ -62,7 +62,7 @@ public final class RowGroupNameCounter {
      */
     public static final class OfMerge {
 
-        /** A smaller dictionary has too few names to matter. */
+        /** A dictionary below this size has too few names to matter. */
         private static final int SMALL_DICTIONARY_BYTES = 16 << 10;
 
         /**

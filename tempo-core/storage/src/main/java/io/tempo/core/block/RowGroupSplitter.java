@@ -8,8 +8,8 @@ import io.tempo.core.parquet.ParquetWriter;
 import java.io.IOException;
 
 /**
- * Cuts sorted traces into row groups. The cuts are the same however the traces are divided into
- * batches. A row group within one batch is written directly from its columns; one that spans
+ * Splits sorted traces into row groups. The boundaries are the same however the traces are divided
+ * into batches. A row group within one batch is written directly from its columns; one that spans
  * batches is first copied into separate columns. Not thread-safe.
  */
 final class RowGroupSplitter {

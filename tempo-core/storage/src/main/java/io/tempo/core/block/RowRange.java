@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
- * #structure} and the trace ids; those of a whole row group, and some {@link #spanStarts}, stay in
- * the file's cache. So do the leaves of a query's {@linkplain RowSelection#areSparse sparse} rows.
+ * Reads the leaf columns of some rows (traces) of one row group. It keeps only the {@link
+ * #structure} and the trace IDs. Those of a whole row group, and some {@link #spanStarts}, stay in
+ * the file's cache, as do the leaves of a query's {@linkplain RowSelection#areSparse sparse} rows.
  * Not thread-safe.
  */
 public final class RowRange {
@@ -42,7 +42,10 @@ public final class RowRange {
     private final boolean whole;
     private final LevelPositionCache levels = new LevelPositionCache();
 
-    /** By leaf, what is shared with the cache, which may evict it; null unless rows are cached. */
+    /**
+     * The decoded leaves that are shared with the cache, which may evict them; null unless these
+     * rows are cached.
+     */
     private final Map<Integer, LeafData> cachedLeaves;
 
     private Structure structure;
@@ -53,7 +56,7 @@ public final class RowRange {
 
     /**
      * @param file a view for this range alone
-     * @param name what errors call the file: tenant, block and object
+     * @param name the file's name in errors: tenant, block and object
      */
     RowRange(
             BlockSchema schema,
@@ -87,7 +90,7 @@ public final class RowRange {
         return Math.min(spanned, PAGE_SPANS * rows() / Math.max(1, entries(schema.spanStart)));
     }
 
-    /** Likewise, their number in a typical column. */
+    /** Returns the number of pages that these rows take in a typical column. */
     int pageCount() {
         return (int) (pageShare() * entries(schema.spanStart) / PAGE_SPANS);
     }
@@ -102,7 +105,7 @@ public final class RowRange {
         return new RowRange(schema, file, name, rowGroup, selected.slice(from, to));
     }
 
-    /** Likewise, single ones in ascending order. */
+    /** Returns a view of individual rows, given in ascending order. */
     RowRange select(int... rows) {
         RowRange some = new RowRange(schema, file, name, rowGroup, selected.select(rows));
         if (knownIds != null) {
@@ -324,7 +327,7 @@ public final class RowRange {
                         : some -> file.prefetchRows(rowGroup, some, selected));
     }
 
-    /** As {@link ParquetFile#hold}, for these rows. */
+    /** Calls {@link ParquetFile#hold} for these rows. */
     void hold(BitSet leaves, BitSet dictionaryLeaves) throws IOException {
         readAhead(
                 leaves.stream().toArray(),
@@ -389,7 +392,9 @@ public final class RowRange {
         return start;
     }
 
-    /** How the spans of these rows are grouped; of a whole row group, it is kept. */
+    /**
+     * Returns how the spans of these rows are grouped. The result is cached for a whole row group.
+     */
     public Structure structure() throws IOException {
         return hasStructure() ? structure : structure(structureLeaf, read(structureLeaf));
     }
@@ -402,12 +407,12 @@ public final class RowRange {
         return structure != null;
     }
 
-    /** Takes the structure from the levels of another leaf, of which every span has one value. */
+    /** Derives the structure from the levels of a leaf that has one value for every span. */
     void readStructureFrom(int leaf) {
         structureLeaf = leaf;
     }
 
-    /** Likewise, from the decoded leaf of the spans' start times. */
+    /** Derives the structure from the decoded leaf of the spans' start times. */
     public Structure structure(LeafData spanStart) throws IOException {
         return structure(schema.spanStart, spanStart);
     }
@@ -502,7 +507,10 @@ public final class RowRange {
         return starts;
     }
 
-    /** As {@link #traceIds}, which nobody may change; those of a whole row group are cached. */
+    /**
+     * Returns the {@link #traceIds} in an array that must not be modified. Those of a whole row
+     * group are cached.
+     */
     long[] cachedTraceIds() throws IOException {
         if (knownIds != null) {
             return knownIds;
@@ -557,7 +565,7 @@ public final class RowRange {
         return ids;
     }
 
-    /** An error about a leaf's content. */
+    /** Creates the exception for a leaf's invalid content. */
     public IOException damaged(int leaf, String what) {
         return new IOException(describe(leaf) + " " + what);
     }

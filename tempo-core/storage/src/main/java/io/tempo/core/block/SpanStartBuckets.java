@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells the step in which each span of a row group starts without reading start times, which take
- * ten times the bytes: from the footer if all start in one step, else from a column {@code
- * StartTimeRounded}. Its value is {@code (start - 1) / width}, so a bucket includes its end, as a
- * step does.
+ * Finds the time step in which each span of a row group starts, without reading the start times,
+ * which take ten times the bytes. It uses the footer if all spans start in one step, and otherwise
+ * a column {@code StartTimeRounded}. That column's value is {@code (start - 1) / width}, so a
+ * bucket includes its end, as a step does.
  *
  * @param starts the range of the true start times
- * @param leaf of the buckets; -1 if all spans start in one step
+ * @param leaf the leaf column of the buckets; -1 if all spans start in one step
  */
 record SpanStartBuckets(Bounds starts, int leaf, long widthNanos) {
 

@@ -16,16 +16,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * A block for work that reads all of it. A merge asks for thousands of small ranges, one after the
- * other, and in a bucket it would mostly wait. So the data is fetched in large segments, and the
- * last ones are kept in a temporary file. Without room for that file, ranges are read as they are
- * asked for. Thread-safe.
+ * Buffers a block in a temporary file, for work that reads all of it. A merge requests thousands of
+ * small ranges in sequence, and would mostly wait for a bucket. So the data is fetched in large
+ * segments, of which the latest are kept in the file. Without room for that file, ranges are read
+ * directly. Thread-safe.
  */
 public final class SpooledBlockSource implements BlockSource, Closeable {
 
     private static final int SEGMENT_BYTES = 4 << 20;
 
-    /** Enough for two row groups of the default size. */
+    /** The segments that the file holds, enough for two row groups of the default size. */
     private static final int SLOTS = 48;
 
     private static final RateLimitedLogger WARNINGS =

@@ -102,7 +102,7 @@ final class StoredSpanTrees {
         return rows.mayContain(leaf, EMPTY) && mayHaveUnnumberedSpans();
     }
 
-    /** A text of spans. */
+    /** Supplies a text field of each span. */
     interface SpanTexts {
         /** Adds the text of a span to a dictionary. */
         int intern(int span, ByteDictionary dictionary);

@@ -34,13 +34,19 @@ final class ChunkWriter implements AutoCloseable {
     private static final int MIN_PAGE_ENTRIES = 1 << 10;
     private static final int MAX_PAGE_ENTRIES = 1 << 13;
 
-    /** Of a chunk without values, which look-ups skip: levels pack better in large pages. */
+    /**
+     * The entries per page of a chunk without values. Lookups skip such chunks, and levels pack
+     * better in large pages.
+     */
     private static final int EMPTY_PAGE_ENTRIES = 1 << 17;
 
-    /** Of a chunk with one value throughout, which most look-ups take from the footer. */
+    /**
+     * The entries per page of a chunk with one constant value, which most lookups take from the
+     * footer.
+     */
     private static final int CONSTANT_PAGE_ENTRIES = 1 << 15;
 
-    /** From how many bytes of strings on pages are cut by their bytes as well. */
+    /** If a chunk's strings take this many bytes, its pages are also limited by size. */
     private static final int LARGE_STRINGS = 1 << 22;
 
     /** A dictionary beyond this is written only if values repeat, on average, more often than. */
@@ -55,9 +61,9 @@ final class ChunkWriter implements AutoCloseable {
     private static final int MAX_GATHERED = 1 << 24;
 
     /**
-     * A chunk that was written.
+     * The metadata and page indexes of a written chunk.
      *
-     * @param metadata its part of the footer
+     * @param metadata the chunk's part of the footer
      * @param columnIndex bounds of its pages; null if it has none
      * @param offsetIndex places of its pages
      * @param bloom its values, to be written behind the row group; null if it has a dictionary
@@ -89,7 +95,7 @@ final class ChunkWriter implements AutoCloseable {
      * Writes a chunk.
      *
      * @param distinct whether equal strings have one id; without, there is no dictionary
-     * @param position where in the file it begins
+     * @param position the file offset at which the chunk begins
      * @param rows rows of the row group
      */
     Chunk write(

@@ -17,18 +17,17 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
- * Decoded parts of the files that a process has open, within a number of bytes for all of them;
- * those used most stay. Queries need these parts again and again, and they cost more to decode than
- * what a query reads besides: a trace read by its id needs the whole dictionary of a chunk for a
- * few values, every search needs to know which spans belong to which trace, and every metrics query
- * when they start.
+ * Caches decoded parts of a process's open Parquet files within one size limit, and keeps the most
+ * used. Queries need these parts repeatedly, and they cost more to decode than the rest: a trace
+ * lookup needs a chunk's whole dictionary for a few values, every search needs to know which spans
+ * belong to which trace, and every metrics query needs their start times.
  *
- * <p>What is kept is immutable and belongs to one opened file, by identity: a file that is opened
- * anew begins without. Thread-safe.
+ * <p>Entries are immutable and belong to one opened file, by identity: a file that is opened again
+ * starts with none. Thread-safe.
  */
 public final class ColumnCache {
 
-    /** What is kept. */
+    /** The kinds of cached data. */
     public enum Kind {
         DICTIONARY("parquet-dictionary"),
         OFFSET_INDEX("parquet-offset-idx"),
@@ -58,7 +57,10 @@ public final class ColumnCache {
 
         private final String role;
 
-        /** A lower tier has the first claim to the cache, so scans do not evict it. */
+        /**
+         * The priority tier. A lower tier has the first claim to the cache, so scans do not evict
+         * it.
+         */
         private final int tier;
 
         Kind(String role) {
@@ -81,7 +83,7 @@ public final class ColumnCache {
         boolean isOpen();
     }
 
-    /** A larger part is not kept, whatever the limit. */
+    /** Larger entries are never cached, whatever the cache's limit is. */
     private static final int MAX_PART_BYTES = 1 << 28;
 
     private static final int OVERHEAD_BYTES = 128;
@@ -93,10 +95,10 @@ public final class ColumnCache {
     /** One selection takes at most the cache's limit divided by this. */
     private static final int SELECTION_DIVISOR = 32;
 
-    /** Of the bytes that lower tiers leave, for each tier but the last. */
+    /** For each tier but the last, its share of the bytes that lower tiers leave. */
     private static final double[] TIER_SHARES = {0.8, 0.8, 0.6};
 
-    /** For so long these tiers keep a part that is not used. */
+    /** How long these tiers keep an unused entry. */
     private static final Duration CLAIM = Duration.ofMinutes(15);
 
     /** Shorter, since a full tier prefers what was used often to the next customer's rows. */
@@ -163,7 +165,10 @@ public final class ColumnCache {
         return schema;
     }
 
-    /** What was {@link #share shared} under an equal key; null if it is not there any more. */
+    /**
+     * Returns the object that was {@linkplain #share shared} under an equal key; null if it has
+     * been evicted.
+     */
     public <T> T shared(Object key, Class<T> type) {
         return type.cast(schemas.getIfPresent(key));
     }
@@ -171,14 +176,14 @@ public final class ColumnCache {
     /**
      * Lets files share something that follows from their schema.
      *
-     * @param key what it follows from; with {@code equals}
+     * @param key the values that determine the object, compared with {@code equals}
      * @param schema immutable
      */
     public void share(Object key, Object schema) {
         schemas.put(key, schema);
     }
 
-    /** A part that was kept; null if it is not there. */
+    /** Returns a cached entry; null if there is none. */
     <T> T get(Object file, Kind kind, Object part, Class<T> type) {
         Part kept = tiers.get(kind.tier).getIfPresent(new Key(file, kind, part));
         (kept != null ? hits : misses)[kind.ordinal()].increment();
@@ -186,7 +191,7 @@ public final class ColumnCache {
     }
 
     /**
-     * Keeps a part.
+     * Caches an entry.
      *
      * @param bytes heap that it takes, or will take once what it computes when asked is there
      */
@@ -219,17 +224,17 @@ public final class ColumnCache {
         divide();
     }
 
-    /** How often a part of the kind was asked for and found. */
+    /** Returns the cache hits for a kind of entry. */
     public long hits(Kind kind) {
         return hits[kind.ordinal()].sum();
     }
 
-    /** How often a part of the kind was asked for and not found. */
+    /** Returns the cache misses for a kind of entry. */
     public long misses(Kind kind) {
         return misses[kind.ordinal()].sum();
     }
 
-    /** How many parts of the kind had to go. */
+    /** Returns the evictions of a kind of entry. */
     public long evictions(Kind kind) {
         return evictions[kind.ordinal()].sum();
     }

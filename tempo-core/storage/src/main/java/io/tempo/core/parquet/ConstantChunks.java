@@ -10,8 +10,8 @@ import org.apache.parquet.format.Statistics;
 import java.util.Arrays;
 
 /**
- * Chunks whose values are all the same, as counts of dropped attributes mostly are. The footer's
- * minimum and maximum say so, and readers need none of their pages.
+ * Recognizes column chunks whose values are all the same, as counts of dropped attributes mostly
+ * are. The footer's minimum and maximum show that, so readers need none of their pages.
  */
 final class ConstantChunks {
 

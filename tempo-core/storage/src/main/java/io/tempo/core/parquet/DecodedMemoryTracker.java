@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells a {@link ReadThrottle} how much heap the pages take that a view of a file decodes. A chunk
- * that is decoded again replaces its earlier form, so only its largest one counts. For the gate's
- * thread.
+ * Reports to a {@link ReadThrottle} how much heap the decoded pages of a file's view take. A chunk
+ * that is decoded again replaces its earlier form, so only its largest form counts. Only the
+ * throttle's thread may use it.
  */
 final class DecodedMemoryTracker {
 
@@ -17,7 +17,10 @@ final class DecodedMemoryTracker {
 
     private final ReadThrottle gate;
 
-    /** By the offset of the chunk; negated for its dictionary. */
+    /**
+     * The bytes counted so far, by the chunk's offset; the negated offset stands for its
+     * dictionary.
+     */
     private final Map<Long, Long> counted = new HashMap<>();
 
     DecodedMemoryTracker(ReadThrottle gate) {

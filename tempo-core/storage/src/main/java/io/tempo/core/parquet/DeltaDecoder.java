@@ -36,7 +36,7 @@ final class DeltaDecoder {
     /**
      * Reads the header.
      *
-     * @param bits of the type: 32 or 64
+     * @param bits the width of the type: 32 or 64
      */
     DeltaDecoder(ByteSource in, int bits) throws MalformedException {
         this.in = in;
@@ -108,7 +108,7 @@ final class DeltaDecoder {
         left = 0;
     }
 
-    /** Takes up to so many numbers of one miniblock; gives how many. */
+    /** Decodes up to {@code wanted} numbers of one miniblock, and returns how many. */
     private int take(int wanted) throws MalformedException {
         if (left == 0) {
             nextMiniblock();

@@ -13,7 +13,7 @@ final class DeltaEncoder {
 
     private final long[] deltas = new long[BLOCK];
 
-    /** Of the differences of the block at hand. */
+    /** The minimum of the current block's differences. */
     private long least;
 
     private long most;
@@ -21,7 +21,7 @@ final class DeltaEncoder {
     /**
      * Encodes {@code numbers[from..to)}.
      *
-     * @param bits of the type: 32 or 64
+     * @param bits the width of the type: 32 or 64
      * @param aligned whether small differences get a width that is {@linkplain BitPacking#aligned
      *     aligned}, and the same base in block after block. Readers add the base, whether or not a
      *     difference is as small

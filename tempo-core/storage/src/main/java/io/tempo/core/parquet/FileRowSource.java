@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * Some rows of a row group of a file. Leaves are read ahead in the order of the file, some bytes at
- * a time. For one thread.
+ * Reads some rows of a file's row group for a merge. Leaf columns are prefetched in file order, a
+ * limited number of bytes at a time. Not thread-safe.
  */
 public final class FileRowSource implements RowSource {
 

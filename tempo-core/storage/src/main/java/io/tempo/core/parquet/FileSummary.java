@@ -20,14 +20,14 @@ import java.util.TreeSet;
 public record FileSummary(List<RowGroup> rowGroups, List<Column> columns) {
 
     /**
-     * A row group.
+     * The size of one row group.
      *
      * @param bytes the size of its chunks in the file
      */
     public record RowGroup(int rows, long bytes) {}
 
     /**
-     * A leaf column over all row groups.
+     * The statistics of a leaf column over all row groups.
      *
      * @param encodings how its data pages are encoded, by Parquet's names
      * @param codecs how its pages are compressed, by Parquet's names

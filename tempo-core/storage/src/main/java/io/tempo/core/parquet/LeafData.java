@@ -6,10 +6,10 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * The content of one leaf column over some rows, decoded: what is written from, and what is read
- * into. An entry is a (repetition level, definition level) pair; it carries a value only if its
- * definition level is the leaf's maximum. Values lie densely, entries without one take no place
- * among them.
+ * The decoded content of one Parquet leaf column over some rows, for both reading and writing. An
+ * entry is a pair of repetition and definition level; it has a value only if its definition level
+ * is the leaf's maximum. Values are stored densely, so entries without one take no space among
+ * them.
  *
  * @param entries number of entries
  * @param repetition a level per entry; null where the leaf's maximum is 0
@@ -48,8 +48,8 @@ public record LeafData(
     }
 
     /**
-     * The same with only the strings that its values use, in the same order, so that it does not
-     * hold a whole dictionary.
+     * Returns a copy with only the strings that its values use, in the same order, so that it does
+     * not retain a whole dictionary.
      */
     public LeafData withUsedStrings() {
         if (ids == null) {
@@ -64,7 +64,7 @@ public record LeafData(
         return new LeafData(entries, repetition, definition, valueCount, renumbered, own, null);
     }
 
-    /** The same with arrays of its own, which the caller may change. */
+    /** Returns a copy with its own arrays, which the caller may modify. */
     public LeafData copy() {
         return new LeafData(
                 entries,
@@ -84,7 +84,7 @@ public record LeafData(
                         : (long) Integer.BYTES * valueCount + strings.memoryBytes());
     }
 
-    /** The same with a copy of each value's string, in their order and without ids. */
+    /** Returns a copy that stores each value's string in order, without dictionary IDs. */
     LeafData gathered() {
         int[] offsets = new int[valueCount + 1];
         for (int i = 0; i < valueCount; i++) {

@@ -9,9 +9,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Leaves that repeat together: those below one repeated node, but not below a further one. They
- * have the same repetition levels, and an entry for each element of the group and for each place
- * where there is none. Immutable.
+ * A group of leaf columns that repeat together: those directly below one repeated node. They have
+ * the same repetition levels, with an entry for each element of the group and for each empty list.
+ * Immutable.
  */
 final class LeafGroup {
 

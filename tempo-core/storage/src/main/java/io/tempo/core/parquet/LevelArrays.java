@@ -10,7 +10,7 @@ final class LevelArrays {
 
     private LevelArrays() {}
 
-    /** How many of {@code levels[from..to)} are {@code level}. */
+    /** Returns how many of {@code levels[from..to)} equal {@code level}. */
     static int count(byte[] levels, int from, int to, int level) {
         long same = level * ONES;
         int count = 0;

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /**
- * Pages of levels, encoded and compressed once. Leaves below one node have the same levels, and
- * whoever fills {@link LeafData} gives them the same arrays: these are told apart by identity.
- * Lives for one row group, and keeps no array of levels alive.
+ * Caches encoded and compressed pages of levels. Leaves below one node have the same levels, and
+ * their {@link LeafData} shares the same arrays, which are the cache's keys by identity. The cache
+ * lives for one row group, and keeps no array of levels alive.
  */
 final class LevelCache {
 
@@ -23,7 +23,7 @@ final class LevelCache {
 
     private record CutKey(int entries, int pageEntries) {}
 
-    /** What is known of one array of levels. */
+    /** The cached data of one array of levels. */
     private static final class Known {
         final Map<LevelKey, Page> pages = new HashMap<>();
         final Map<CountKey, Integer> counts = new HashMap<>();
@@ -34,7 +34,7 @@ final class LevelCache {
     private final ByteSink sink = new ByteSink(1 << 12);
     private final ByteSink frame = new ByteSink(1 << 12);
 
-    /** Levels of a page. */
+    /** The encoded levels of one page. */
     static final class Page {
 
         /** Encoded, without a length before them. */
@@ -93,7 +93,7 @@ final class LevelCache {
         return page.compressed;
     }
 
-    /** How many of the levels {@code [from, to)} are {@code level}. */
+    /** Returns how many of the levels {@code [from, to)} equal {@code level}. */
     int count(byte[] levels, int from, int to, int level) {
         return known(levels).counts.computeIfAbsent(
                 new CountKey(from, to, level), key -> LevelArrays.count(levels, from, to, level));

@@ -11,7 +11,10 @@ import java.util.List;
  */
 public final class LevelPositionCache {
 
-    /** More than the distinct levels of either kind among a trace's columns. */
+    /**
+     * The cache's capacity, which exceeds the distinct levels of either kind among a trace's
+     * columns.
+     */
     private static final int MOST = 48;
 
     private final List<Rows> repetition = new ArrayList<>();
@@ -33,7 +36,7 @@ public final class LevelPositionCache {
     }
 
     /**
-     * Where some rows of a page are.
+     * The positions of some rows in a page's levels.
      *
      * @param count entries of the page
      * @param found rows of the page
@@ -50,7 +53,7 @@ public final class LevelPositionCache {
     }
 
     /**
-     * Which values some entries of a page have.
+     * The range of values that some entries of a page have.
      *
      * @param from the first entry
      * @param to the entry after the last

@@ -23,7 +23,7 @@ final class MergedValueBuffer {
     private LeafData[] data;
     private boolean strings;
 
-    /** Null if strings are not deduplicated. */
+    /** The dictionary of strings; null if they are not deduplicated. */
     private ByteDictionary dictionary;
 
     /** For each source the id of each of its strings in the dictionary, plus one; 0 if unknown. */

@@ -68,8 +68,8 @@ final class PageWriter implements AutoCloseable {
     /**
      * Begins a chunk.
      *
-     * @param chunkIds of strings: the id to write for each value
-     * @param start where in the file the chunk begins
+     * @param chunkIds for strings, the ID to write for each value
+     * @param start the file offset at which the chunk begins
      */
     void begin(
             Leaf chunkLeaf,
@@ -114,7 +114,7 @@ final class PageWriter implements AutoCloseable {
         packed.clearAndShrink(MAX_KEPT_BYTES);
     }
 
-    /** Where in the file the next page begins. */
+    /** Returns the file offset at which the next page begins. */
     long position() {
         return position;
     }
@@ -154,10 +154,10 @@ final class PageWriter implements AutoCloseable {
     /**
      * Writes a data page.
      *
-     * @param from its first entry
+     * @param from the page's first entry
      * @param to the entry after its last
-     * @param rows how many rows these are
-     * @param value its first value
+     * @param rows the number of rows in the page
+     * @param value the page's first value
      * @return the value after its last
      * @throws IllegalArgumentException if the levels have more values than there are
      */

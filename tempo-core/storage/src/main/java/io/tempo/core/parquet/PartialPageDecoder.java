@@ -154,7 +154,9 @@ final class PartialPageDecoder {
         return numbers;
     }
 
-    /** Of DELTA_LENGTH_BYTE_ARRAY: all lengths, then all bytes. */
+    /**
+     * Decodes some strings in DELTA_LENGTH_BYTE_ARRAY, which stores all lengths, then all bytes.
+     */
     private static ByteStrings strings(ByteSource in, int from, int to) throws MalformedException {
         long[] lengths = new long[to - from];
         DeltaDecoder deltas = new DeltaDecoder(in, Integer.SIZE);

@@ -1,14 +1,14 @@
 package io.tempo.core.parquet;
 
 /**
- * Is told when a thread waits for object storage, so that another one can use its processor, and
- * before it decodes pages. May delay both until there is memory for them. Calls come from the
- * thread that uses a {@linkplain ParquetFile#share(ReadThrottle) view} of a file. All may throw an
- * unchecked exception to end the read.
+ * A callback that is notified before a thread waits for object storage, so that another thread can
+ * use its processor, and before it decodes pages. It may delay both until there is memory for them.
+ * Calls come from the thread that uses a {@linkplain ParquetFile#share(ReadThrottle) view} of a
+ * file. Any method may throw an unchecked exception to end the read.
  */
 public interface ReadThrottle {
 
-    /** Delays nothing. */
+    /** A throttle that delays nothing. */
     ReadThrottle OPEN =
             new ReadThrottle() {
                 @Override
@@ -18,10 +18,10 @@ public interface ReadThrottle {
                 public void afterRead() {}
             };
 
-    /** One request, or several in parallel, will fetch this many bytes. */
+    /** Called before one request, or several in parallel, fetch this many bytes. */
     void beforeRead(long bytes);
 
-    /** All of them have ended, successfully or not. */
+    /** Called when all these requests have ended, successfully or not. */
     void afterRead();
 
     /** The columns of the view are about to take this many heap bytes more; may be 0. */

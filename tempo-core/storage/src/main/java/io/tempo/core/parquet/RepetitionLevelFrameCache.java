@@ -16,12 +16,12 @@ import java.util.List;
  */
 final class RepetitionLevelFrameCache {
 
-    /** More than the number of columns of a trace. */
+    /** The cache's capacity, which exceeds the number of columns of a trace. */
     private static final int MOST = 24;
 
     /**
-     * @param frame as it is stored
-     * @param levels its content, without the length that it begins with
+     * @param frame the compressed frame
+     * @param levels the frame's content, without its length prefix
      */
     private record Known(byte[] frame, byte[] levels) {
 
@@ -40,7 +40,7 @@ final class RepetitionLevelFrameCache {
 
     private final List<Known> known = new ArrayList<>();
 
-    /** As {@link ChunkDecoder#body}. */
+    /** Decompresses a page like {@link ChunkDecoder#body}, using a cached frame if possible. */
     ChunkDecoder.Body body(ChunkMeta chunk, Page page) throws MalformedException {
         if (chunk.codec() != CompressionCodec.ZSTD
                 || page.type() != PageType.DATA_PAGE
@@ -76,7 +76,7 @@ final class RepetitionLevelFrameCache {
                 () -> in);
     }
 
-    /** Of a page that has been decompressed, so its frames are sound. */
+    /** Caches the frame of a page that was decompressed successfully, and is therefore valid. */
     private void remember(Page page, ByteSource levels) {
         int from = page.body();
         long content = Zstd.getFrameContentSize(page.bytes(), from, page.length());

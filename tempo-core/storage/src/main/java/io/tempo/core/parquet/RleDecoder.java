@@ -60,7 +60,7 @@ final class RleDecoder {
         decode(in, width, 0, count, out, at);
     }
 
-    /** The same for the ids {@code [from, to)}; passes over those before them. */
+    /** Decodes the IDs {@code [from, to)}, and skips those before them. */
     static void decode(ByteSource in, int width, int from, int to, int[] out, int at)
             throws MalformedException {
         int end = 0;
@@ -146,7 +146,7 @@ final class RleDecoder {
         return header;
     }
 
-    /** How many numbers a run or the groups behind a header have. */
+    /** Returns how many numbers the run or the bit-packed groups after a header have. */
     private static long length(long header) {
         return (header & 1) == 0 ? header >>> 1 : (header >>> 1) * 8;
     }

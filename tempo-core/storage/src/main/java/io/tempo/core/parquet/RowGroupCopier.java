@@ -35,7 +35,7 @@ public final class RowGroupCopier {
     private FileMetaData footer;
 
     /**
-     * A copier of a file's row groups; reads nothing yet.
+     * Creates a copier for a file's row groups, without reading anything yet.
      *
      * @param file a view for the copier alone
      */

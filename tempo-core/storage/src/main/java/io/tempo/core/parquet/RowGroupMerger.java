@@ -112,12 +112,12 @@ final class RowGroupMerger {
      * one after the other.
      *
      * @param repetition levels of all entries
-     * @param definition likewise; no higher than that of an element
+     * @param definition the definition levels, none higher than that of an element
      * @param runEntry the first entry of each run, then the number of entries
      * @param runElement the first element of each run, then the number of elements
      * @param fromEntry where in its source each run begins
-     * @param fromElement likewise
-     * @param rowEntry for each source the first entry of each of its rows, and one more
+     * @param fromElement the element of its source at which each run begins
+     * @param rowEntry for each source, the first entry of each of its rows, followed by the end
      * @param rowElement for each source the first element of each row, and one more; null where it
      *     has none
      */

@@ -27,7 +27,7 @@ public final class RowMerger {
     private final MergedValueBuffer values = new MergedValueBuffer();
 
     /**
-     * How rows are joined.
+     * Describes how several source rows are joined into one.
      *
      * @param leaf a leaf of the node whose elements are joined, of which every element has a value
      * @param computed leaves below that node whose values the source of joined rows has; every
@@ -36,7 +36,7 @@ public final class RowMerger {
     public record Joining(int leaf, BitSet computed) {}
 
     /**
-     * @param schema that of all sources and of the file that is written
+     * @param schema the schema of all sources and of the output file
      * @param options how the file's leaves are written
      * @param joining how rows are joined; null if none are
      */
@@ -75,14 +75,14 @@ public final class RowMerger {
         out.endRowGroup();
     }
 
-    /** A source cannot be read. */
+    /** Thrown if a source cannot be read. */
     public static final class SourceException extends IOException {
 
         private static final long serialVersionUID = 1L;
 
         private final int source;
 
-        /** A source cannot be read, by its position among them. */
+        /** Creates the exception for the source at a position in the list. */
         public SourceException(int source, IOException cause) {
             super(cause.getMessage(), cause);
             this.source = source;

@@ -3,9 +3,9 @@ package io.tempo.core.parquet;
 import java.util.Arrays;
 
 /**
- * The order in which rows of several sources are written, as runs of rows that follow each other in
- * their source. The rows of a source come in their order; some may be left out. A row may be joined
- * of parts in several sources. Not thread-safe.
+ * The order in which a merge writes the rows of several sources, as runs of consecutive source
+ * rows. The rows of a source keep their order; some may be left out. A row may be joined from parts
+ * in several sources. Not thread-safe.
  */
 public final class RowOrder {
 
@@ -72,7 +72,7 @@ public final class RowOrder {
         return rows;
     }
 
-    /** How many of them are joined of parts. */
+    /** Returns how many of the rows are joined from parts. */
     public int joinedRows() {
         return joinedRows;
     }

@@ -11,7 +11,7 @@ public final class RowSelection {
     private final int from;
     private final int to;
 
-    /** Null for all rows of the range. */
+    /** The individual rows; null if all rows of the range are selected. */
     final int[] single;
 
     private RowSelection(int from, int to, int[] single) {
@@ -33,7 +33,7 @@ public final class RowSelection {
         return new RowSelection(rows[0], end, end - rows[0] == rows.length ? null : rows);
     }
 
-    /** Those from one index among them to before another. */
+    /** Returns the selected rows from one index up to, but excluding, another. */
     public RowSelection slice(int fromIndex, int toIndex) {
         return isRange() || fromIndex == toIndex
                 ? range(from + fromIndex, from + toIndex)
@@ -62,7 +62,7 @@ public final class RowSelection {
         return to;
     }
 
-    /** As {@link #areSparse(int, int)}. */
+    /** Applies {@link #areSparse(int, int)} to this selection. */
     public boolean areSparse() {
         return areSparse(count(), to - from);
     }

@@ -51,14 +51,14 @@ public final class RowSizeEstimator {
     }
 
     /**
-     * A row's share of the row group. A page without a dictionary counts for its last row, because
-     * writers end a page with the row that fills it.
+     * Returns a row's likely share of the row group's bytes. A page without a dictionary is
+     * attributed to its last row, because writers end a page with the row that fills it.
      */
     public long likely(int row) {
         return bytes[row];
     }
 
-    /** A row with all of its pages, which have to be decompressed to read it. */
+    /** Returns the size of all pages that must be decompressed to read a row. */
     public long atMost(int row) {
         return bytes[row] + shared[row];
     }

@@ -3,8 +3,9 @@ package io.tempo.core.parquet;
 import java.io.IOException;
 
 /**
- * Rows that are merged: those of a file, or others in the same schema. For one thread. Leaves are
- * asked for about in the order of the file; a result may be overwritten by the next call.
+ * A source of rows for a merge: a Parquet file, or other rows in the same schema. Leaves are
+ * requested roughly in file order, and a result may be overwritten by the next call. Not
+ * thread-safe.
  */
 public interface RowSource {
 

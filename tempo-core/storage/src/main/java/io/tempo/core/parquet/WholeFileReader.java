@@ -49,7 +49,7 @@ final class WholeFileReader implements RangeReader {
         return content(ReadThrottle.OPEN).slice((int) offset, length);
     }
 
-    /** All of the file; the gate is passed only if it is not cached. */
+    /** Returns the whole file. The throttle is called only if the file is not cached. */
     ByteBuffer content(ReadThrottle gate) throws IOException {
         ByteBuffer content = kept.get(Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {

@@ -22,34 +22,34 @@ public non-sealed interface LivePart extends RecentPart {
     TraceTable table();
 
     /**
-     * As {@link #table()}, but it may lack the traces that start after a time in unix nanoseconds.
-     * Empty if all do.
+     * Returns the {@link #table()}, possibly without the traces that start after a time in Unix
+     * nanoseconds; empty if all do.
      */
     default Optional<TraceTable> tableUntil(long nanos) {
         return Optional.of(table());
     }
 
-    /** The given traces that this part has, as a table; empty if it has none. For one thread. */
+    /** The given traces that this part has, as a table; empty if it has none. Not thread-safe. */
     default Optional<TraceTable> table(TraceIds ids) {
         return table().only(ids);
     }
 
     /**
-     * The traces that it had, if it was evicted. What {@link #readable} gives instead can have
-     * more, which a query has not seen when it looked for split traces.
+     * Returns the traces that this part had, if it was evicted. Its replacement from {@link
+     * #readable} can have more, which a query did not see when it looked for split traces.
      */
     default Optional<TraceIds> evictedTraces() {
         return Optional.empty();
     }
 
-    /** Its spans in slices, of which only the last one differs from those of later views. */
+    /** Returns the spans in slices. Only the last slice differs from those of later views. */
     List<SegmentSlice> slices();
 
     /**
-     * As {@link #slices()}, for a query that opens a new view for each job. While spans arrive,
-     * each view has another last slice, whose cached values are of no use to the next. So this
-     * returns the slices of an earlier view if that has all the spans that the query needs. Both
-     * times are values of {@link System#nanoTime}.
+     * Returns the {@link #slices()} for a query that opens a new view for each job. While spans
+     * arrive, each view has another last slice, whose cached values are of no use to the next. So
+     * this returns the slices of an earlier view if that has all the spans that the query needs.
+     * Both times are values of {@link System#nanoTime}.
      *
      * @param queryStartNanos the query needs the spans that were acknowledged before this time
      * @param completeNanos this view has all spans that were acknowledged before this time

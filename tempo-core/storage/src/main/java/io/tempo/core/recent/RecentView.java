@@ -8,8 +8,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * The recent data of one tenant at one moment: every span that had been acknowledged by then, and
- * that was not yet left to object storage, is in exactly one part. Parts stay readable until the
+ * A snapshot of one tenant's recent data. Every span that had been acknowledged by then, and that
+ * was not yet handed over to object storage, is in exactly one part. Parts stay readable until the
  * view is closed, unless they are {@linkplain LivePart evicted}. Thread-safe.
  *
  * <p>Together with object storage, no span is missed or counted twice if a query
@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  *   <li>leaves out of that list the blocks in {@link #blockIds},
  *   <li>leaves out of this view the parts that {@link #isRepeated} says are in other blocks of that
  *       list, and
- *   <li>begins anew if a block of that list replaces another one of {@link #blockIds}: spans that
+ *   <li>starts again if a block of that list replaces another one of {@link #blockIds}: spans that
  *       this view has in memory have been written, copied and merged since.
  * </ol>
  */
@@ -32,7 +32,7 @@ public interface RecentView extends AutoCloseable {
      */
     Set<UUID> blockIds();
 
-    /** What there is, newest first. */
+    /** Returns the view's parts, newest first. */
     List<RecentPart> parts();
 
     /** Why acknowledged spans may be missing from the parts; empty if none are. */
@@ -46,13 +46,13 @@ public interface RecentView extends AutoCloseable {
      */
     long moment();
 
-    /** What has arrived here since the {@link #moment} of an earlier view. */
+    /** Returns the traces that have received spans since the {@link #moment} of an earlier view. */
     Arrivals since(long moment);
 
     /**
      * Spans that arrived lately. There may be more than those: all, if the moment was long ago.
      *
-     * @param parts where they are
+     * @param parts the parts that have these spans
      * @param traces whether some of a trace are among them
      */
     record Arrivals(List<RecentPart> parts, Predicate<TraceId> traces) {}
@@ -75,7 +75,7 @@ public interface RecentView extends AutoCloseable {
         };
     }
 
-    /** Lets the parts go. */
+    /** Releases the view's parts. */
     @Override
     void close();
 }

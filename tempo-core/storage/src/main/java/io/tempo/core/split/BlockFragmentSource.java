@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A block as a source of fragments. Each of its row groups is one run of trace ids. */
+/** Reads trace fragments from a block. Each of its row groups is one run of trace IDs. */
 record BlockFragmentSource(BlockStore store, BlockMeta meta) implements FragmentSource {
     /**
      * Up to this many traces are looked up one by one, because the block's bloom filters then

@@ -21,7 +21,7 @@ import java.util.concurrent.CancellationException;
  * the same if a merge would keep only one of them: they have the same ids, kind and content.
  *
  * <p>Traces are compared range by range of their ids, so the memory does not grow with the size of
- * the blocks. For one thread.
+ * the blocks. Not thread-safe.
  */
 public final class DuplicateSpans {
 
@@ -126,7 +126,7 @@ public final class DuplicateSpans {
                 .toList();
     }
 
-    /** An original, and the first and last ids of the runs that were read so far. */
+    /** An original block, with the first and last IDs of the runs that were read so far. */
     private static final class Original {
         private record Run(TraceId first, TraceId last) {}
 
@@ -137,7 +137,9 @@ public final class DuplicateSpans {
             this.source = source;
         }
 
-        /** As {@link FragmentSource#among}, but does not read the runs of other ids again. */
+        /**
+         * Works like {@link FragmentSource#among}, but does not read the runs of other IDs again.
+         */
         TraceIds among(TraceIds wanted) throws IOException {
             List<TraceIds> found = new ArrayList<>();
             int count = source.runs();

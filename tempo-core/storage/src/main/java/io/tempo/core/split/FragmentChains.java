@@ -13,7 +13,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * Says where the other fragments of a trace can be: in the sources that are {@linkplain
+ * Determines where the other fragments of a trace can be: in the sources that are {@linkplain
  * FragmentSource#areNear near} a source with a fragment, then in the sources near each fragment
  * found there, and so on until no fragment is added.
  *
@@ -34,7 +34,7 @@ public final class FragmentChains<P> {
      * Begins without any fragment.
      *
      * @param candidates the sources that have not been searched for the traces yet
-     * @param times of a source's spans, in unix nanoseconds
+     * @param times returns the time range of a source's spans, in Unix nanoseconds
      */
     public FragmentChains(Collection<P> candidates, Function<P, Bounds> times) {
         this(candidates, times, FragmentSource::areNear);

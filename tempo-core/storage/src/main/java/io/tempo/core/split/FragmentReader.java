@@ -23,9 +23,8 @@ public interface FragmentReader {
     Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate) throws IOException;
 
     /**
-     * Does the first half of {@link #fragments}, which waits for object storage. Many sources fetch
-     * at the same time, on threads that ingest uses too, so an implementation should leave
-     * computing to {@link Fetched#decode}.
+     * Performs the I/O of {@link #fragments}. Many sources fetch at the same time, on threads that
+     * ingest uses too, so an implementation should leave CPU work to {@link Fetched#decode}.
      */
     default Fetched fetch(TraceIds ids, ReadThrottle gate) throws IOException {
         Optional<List<TraceTable>> fragments = fragments(ids, gate);

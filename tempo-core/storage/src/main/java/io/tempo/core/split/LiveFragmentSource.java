@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Spans in memory as a source of fragments. The source holds the spans only while it reads them, so
- * that ingest can evict them.
+ * Reads trace fragments from spans in memory. It holds the spans only while it reads them, so that
+ * ingest can evict them.
  */
 record LiveFragmentSource(LivePart part) implements FragmentSource {
     @Override

@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 
 /**
  * Reads split traces as tables of whole traces. A batch is a range of ids, so a page is read once
- * for all traces in it. The batches depend only on the data, not on the memory that is free. For
- * one thread.
+ * for all traces in it. The batches depend only on the data, not on the memory that is free. Not
+ * thread-safe.
  */
 public final class SplitTraceBatches {
     /** The most heap bytes that a batch of more than one trace may take. */
@@ -37,7 +37,7 @@ public final class SplitTraceBatches {
     /** A source, and the traces of which it has a fragment. */
     public record Share(FragmentReader source, TraceIds traces) {}
 
-    /** Takes the batches, in the order of their ids. */
+    /** Receives the batches, in the order of their IDs. */
     public interface Visitor {
         /** Whether the visitor reads all attributes, and not only some columns. */
         boolean needsAttributes();
@@ -55,10 +55,10 @@ public final class SplitTraceBatches {
             return _ -> true;
         }
 
-        /** Takes a batch, whose columns need about {@code bytes} of heap. */
+        /** Receives a batch, whose columns need about {@code bytes} of heap. */
         void visit(JoinedTable traces, long bytes) throws IOException;
 
-        /** Takes a trace that exceeds the limit, and is in no batch. */
+        /** Receives a trace that exceeds the size limit, and is in no batch. */
         void tooLarge(TraceId trace) throws IOException;
     }
 

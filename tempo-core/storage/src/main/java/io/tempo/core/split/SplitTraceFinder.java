@@ -198,7 +198,7 @@ public final class SplitTraceFinder {
         return find(sources, targets, HashRange.ALL, maxFragments, gate, cancelled);
     }
 
-    /** As the other {@code find}, but returns and counts only the traces in a hash range. */
+    /** Finds split traces, but returns and counts only those in a hash range. */
     public static Found find(
             List<FragmentSource> sources,
             int targets,

@@ -24,7 +24,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Takes the lock of a directory, which is made if it is missing.
+     * Locks a directory, and creates it if it is missing.
      *
      * @param key the configuration's key for the directory, for errors
      * @throws IOException naming the directory, if another process holds the lock or it cannot be

@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The capacity of a disk. Thread-safe. */
+/** Measures the size and the free space of a disk. Thread-safe. */
 public interface DiskCapacity {
 
-    /** A bucket, or a volume that has no size. */
+    /** The unlimited capacity of a bucket, or of a volume that reports no size. */
     DiskCapacity ENDLESS = () -> new Room(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /**
@@ -31,8 +31,8 @@ public interface DiskCapacity {
     public Room room() throws IOException;
 
     /**
-     * The disk of a folder. One that reports a size of zero, as ramfs and some FUSE file systems
-     * do, is never full.
+     * Returns the capacity of a folder's disk. A disk that reports a size of zero, as ramfs and
+     * some FUSE file systems do, is never full.
      */
     static DiskCapacity of(Path folder) {
         // Finding the store reads the system's table of mounts, so it is done once.

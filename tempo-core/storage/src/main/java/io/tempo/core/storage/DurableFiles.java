@@ -69,8 +69,8 @@ public final class DurableFiles {
     }
 
     /**
-     * Gives a file that no longer changes a second name, and forces it to the disk. Copies it if no
-     * hard link is possible. The directory is not forced.
+     * Hard-links a file that no longer changes, or copies it if that is impossible, and syncs it to
+     * disk. The directory is not synced.
      */
     public static void linkOrCopy(Path file, Path target) throws IOException {
         try {
@@ -85,7 +85,7 @@ public final class DurableFiles {
         replace(source, target, () -> {});
     }
 
-    /** Likewise; {@code closeReaders} runs whenever the target is in use. */
+    /** Replaces a file, and runs {@code closeReaders} whenever the target is in use. */
     static void replace(Path source, Path target, Runnable closeReaders) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class FileLocks {
 
     /**
-     * One permit for each file. Without them a second channel on a locked file would, when it is
-     * closed, release the lock of the first one (POSIX).
+     * One permit for each file. Without it, closing a second channel on a locked file would release
+     * the first one's lock (POSIX).
      */
     private static final Map<Path, Semaphore> PERMITS = new ConcurrentHashMap<>();
 

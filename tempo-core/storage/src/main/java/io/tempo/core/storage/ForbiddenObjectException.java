@@ -2,7 +2,7 @@ package io.tempo.core.storage;
 
 import java.io.IOException;
 
-/** This process lacks the permission or the encryption key for an object. */
+/** Thrown if this process lacks the permission or the encryption key for an object. */
 public final class ForbiddenObjectException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -11,14 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Objects by key, as a bucket has them: written whole, read whole or by ranges, listed by prefix.
- * An object is visible only when it is complete, and a reader sees either all of the old content or
- * all of the new. There are no folders: a prefix exists while an object below it does.
+ * Stores objects by key, like a bucket: they are written whole, read whole or by ranges, and listed
+ * by prefix. An object is visible only when it is complete, and a reader sees either all of the old
+ * content or all of the new. There are no folders: a prefix exists while an object below it does.
  *
- * <p>Keys are what {@link ObjectKeys#check} lets through. Every method throws {@link
- * NoSuchObjectException} where the object it needs does not exist, and an {@link IOException} that
- * names the key for all other failures. Thread-safe. What every implementation promises is tested
- * by {@code ObjectStoreContract}.
+ * <p>Keys must pass {@link ObjectKeys#check}. Every method throws {@link NoSuchObjectException} if
+ * the object that it needs does not exist, and an {@link IOException} that names the key for all
+ * other failures. Thread-safe. {@code ObjectStoreContract} tests the guarantees of every
+ * implementation.
  */
 public interface ObjectStore extends AutoCloseable {
 
@@ -43,7 +43,7 @@ public interface ObjectStore extends AutoCloseable {
     /**
      * The content of a small object.
      *
-     * @throws NoSuchObjectException if there is none
+     * @throws NoSuchObjectException if the object does not exist
      * @throws ForbiddenObjectException if this process may not read it
      */
     byte[] get(String key) throws IOException;
@@ -52,8 +52,8 @@ public interface ObjectStore extends AutoCloseable {
     RangeReader open(String key) throws IOException;
 
     /**
-     * As {@link #open(String)}, where the size is known already; asks nothing of the store, so a
-     * missing object is noticed only when it is read.
+     * Opens an object whose size is already known. It sends no request, so a missing object is
+     * noticed only when it is read.
      */
     RangeReader open(String key, long size);
 
@@ -65,8 +65,9 @@ public interface ObjectStore extends AutoCloseable {
     List<ObjectInfo> list(String prefix) throws IOException;
 
     /**
-     * Gives the objects of {@link #list} to an action without keeping them, since a tenant can have
-     * millions. They come in no particular order and one at a time, but possibly on other threads.
+     * Passes the objects of {@link #list} to an action without keeping them, since a tenant can
+     * have millions. They come in no particular order and one at a time, but possibly on other
+     * threads.
      */
     default void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
         list(prefix).forEach(action);
@@ -83,10 +84,7 @@ public interface ObjectStore extends AutoCloseable {
     /** Size and age of an object. */
     ObjectInfo stat(String key) throws IOException;
 
-    /**
-     * As {@link #get}, with the version of the object, for a {@linkplain #putIfUnchanged
-     * conditional write}.
-     */
+    /** Reads an object with its version, for a {@linkplain #putIfUnchanged conditional write}. */
     VersionedObject getVersioned(String key) throws IOException;
 
     /**
@@ -124,7 +122,7 @@ public interface ObjectStore extends AutoCloseable {
         return false;
     }
 
-    /** Removes an object; fine if there is none. */
+    /** Deletes an object; does nothing if it does not exist. */
     void delete(String key) throws IOException;
 
     /**
@@ -155,8 +153,8 @@ public interface ObjectStore extends AutoCloseable {
     }
 
     /**
-     * As {@link #delete}, but leaves no noncurrent version in a versioned bucket, where the store
-     * supports and permits that. For objects that were written once.
+     * Deletes an object that was written only once. Unlike {@link #delete}, it leaves no noncurrent
+     * version in a versioned bucket, where the store supports and permits that.
      */
     default void purge(String key) throws IOException {
         delete(key);

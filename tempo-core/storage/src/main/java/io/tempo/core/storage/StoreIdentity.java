@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Tells the folder of a store from another one at the same path, such as the empty mount point of a
- * volume that is away. Anything written there would be hidden when the volume returns.
+ * Checks that a folder is still the same store, and not, for example, the empty mount point of an
+ * unmounted volume. Anything written there would be hidden when the volume returns.
  *
  * <p>The file {@value #FILE} in the folder has a random id, which a copy or a new mount of the
  * store keeps. A note in the live-store's folder has that id and the path, for the next start.
@@ -40,7 +40,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     /** Stands for the key of a folder on Windows, which has none. */
     private static final Object NO_KEY = new Object();
 
-    /** For how long such a folder is taken to be the same. */
+    /** How long a folder without a file key is assumed to stay the same. */
     private static final long KEYLESS_NANOS = 1_000_000_000;
 
     private final Path root;
@@ -62,7 +62,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     private final Set<Path> unwritable = new HashSet<>();
 
     /**
-     * Touches no file yet.
+     * Creates the check without touching any file.
      *
      * @param note a file on this process's own disk; without one, each start accepts any folder
      */
@@ -139,7 +139,9 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         }
     }
 
-    /** Gives the store an id, unless another process is faster; empty if it cannot be written. */
+    /**
+     * Writes the store's ID, unless another process is faster; returns "" if it cannot be written.
+     */
     private String mark(String newId) throws IOException {
         Path file = root.resolve(FILE);
         try {
@@ -211,7 +213,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         }
     }
 
-    /** Empty if the file or its folder is missing. */
+    /** Reads a file; returns "" if it or its folder is missing. */
     private static String read(Path file) throws IOException {
         if (!Files.isDirectory(file.getParent())) {
             return "";
@@ -223,7 +225,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         }
     }
 
-    /** Null if the folder is missing. */
+    /** Returns the folder's file key; null if the folder is missing. */
     private Object fileKey() throws IOException {
         try {
             Object key = Files.readAttributes(root, BasicFileAttributes.class).fileKey();

@@ -18,7 +18,7 @@ public final class ThreadPoolShutdown {
      * thread is interrupted.
      *
      * @param log is warned if a task still runs then
-     * @param task its name in the warning: "a poll of the block list"
+     * @param task the task's name in the warning: "a poll of the block list"
      */
     public static void awaitEnd(ExecutorService pool, Logger log, String task) {
         try {

@@ -2,7 +2,7 @@ package io.tempo.core.storage;
 
 import java.io.IOException;
 
-/** The store has no conditional writes. */
+/** Thrown if the store does not support conditional writes. */
 public final class UnsupportedConditionException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -16,7 +16,7 @@ public interface CallSpans {
     /** False only if no span is that of a sidecar. */
     boolean mayHaveSidecars();
 
-    /** Only needs to be right for sidecars. */
+    /** Returns a span's proxy role, which needs to be correct only for sidecars. */
     ProxyRole role(int span);
 
     /** Whether a span is work of another service than that of a span above it. */

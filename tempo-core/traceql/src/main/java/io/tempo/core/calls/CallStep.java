@@ -2,7 +2,7 @@ package io.tempo.core.calls;
 
 import io.tempo.core.names.InfrastructureSignatures;
 
-/** What the name of a client span says about whether it is only a step of a call. */
+/** Classifies a client span, by its name, as a call or as only a step of a call. */
 public enum CallStep {
     /** The span is a call. */
     NONE,

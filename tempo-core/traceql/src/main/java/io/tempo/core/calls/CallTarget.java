@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 public record CallTarget(Kind kind, String name, String rpcService) {
 
     /**
-     * What answers a call: a service that sends spans, or else a database or another external
+     * The kind of a call's target: a service that sends spans, a database, or another external
      * system.
      */
     public enum Kind {

@@ -40,7 +40,7 @@ public final class ProxyDetector {
     private final NameDictionary locations = new NameDictionary();
     private final IntUnaryOperator paths;
 
-    /** Null until it is needed. */
+    /** Derives a role from a span's name; created on first use. */
     private IntUnaryOperator bySpanName;
 
     private IntUnaryOperator routes;
@@ -134,7 +134,10 @@ public final class ProxyDetector {
         return role == ProxyRole.NONE && isLocation(span) ? ProxyRole.GATEWAY : role;
     }
 
-    /** As {@link #roleOf}, without reading the span's name, which only tells gateways. */
+    /**
+     * Returns a role like {@link #roleOf}, but without reading the span's name, which matters only
+     * for gateways.
+     */
     public ProxyRole ofProcess(int span) {
         ProxyRole node = ROLES.get(byNode.applyAsInt(span));
         ProxyRole own =

@@ -1,16 +1,19 @@
 package io.tempo.core.calls;
 
-/** What the process that sent a span does with a request. The order is stored in indexes. */
+/**
+ * Says whether the process that sent a span is an application or some kind of proxy. The order is
+ * stored in indexes.
+ */
 public enum ProxyRole {
-    /** It is an application. */
+    /** The process is an application. */
     NONE,
-    /** It may pass requests on, as an ingress does, and is a service of its own. */
+    /** The process may forward requests, as an ingress does, and is a separate service. */
     GATEWAY,
-    /** It is a sidecar, and the span does not tell its direction. */
+    /** The process is a sidecar, and the span does not show its direction. */
     SIDECAR,
-    /** It is a sidecar that passes on a call of its application. */
+    /** The process is a sidecar that forwards a call from its application. */
     OUTBOUND,
-    /** It is a sidecar that passes a call on to its application. */
+    /** The process is a sidecar that forwards a call to its application. */
     INBOUND;
 
     public boolean isSidecar() {

@@ -20,7 +20,7 @@ import java.util.BitSet;
 @SuppressWarnings("ArrayRecordComponent")
 public record SidecarFilter(int[] callers, BitSet skipped) {
 
-    /** No real call passes more spans of sidecars. The limit also ends cycles. */
+    /** The most sidecar spans that one call passes through. The limit also breaks cycles. */
     private static final int MAX_SPANS = 16;
 
     private static final int APPLICATION_BELOW = 1;

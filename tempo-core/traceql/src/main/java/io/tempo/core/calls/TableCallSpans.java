@@ -22,7 +22,10 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The spans of a table. Columns are read when they are first needed. Not thread-safe. */
+/**
+ * Implements {@link CallSpans} for a table. Columns are read when they are first needed. Not
+ * thread-safe.
+ */
 final class TableCallSpans implements CallSpans {
 
     /** Bounds the search for a call above a span, also if parents form a cycle. */

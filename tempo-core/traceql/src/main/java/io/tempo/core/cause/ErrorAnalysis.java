@@ -69,9 +69,9 @@ public record ErrorAnalysis(
     /**
      * An error, with the span in which it began.
      *
-     * @param type what all occurrences of this error have in common. It has no span id or times,
-     *     and its message has placeholders for ids and numbers. Its {@code chain} lists the calls
-     *     that passed the error on
+     * @param type the properties that all occurrences of this error share. It has no span ID or
+     *     times, and its message has placeholders for IDs and numbers. Its {@code chain} lists the
+     *     calls that propagated the error
      * @param message the message as it was sent
      */
     public record Origin(int span, TraceCause type, String message, Set<Trait> traits) {}

@@ -50,7 +50,7 @@ public final class ErrorAnalyzer {
     }
 
     /**
-     * Returns a {@link ErrorAnalysis} for the root of a trace, and one for each set of siblings
+     * Returns an {@link ErrorAnalysis} for the root of a trace, and one for each set of siblings
      * whose parent is missing, unless they have no error at or below them. The trace is given by
      * its position in the table.
      */

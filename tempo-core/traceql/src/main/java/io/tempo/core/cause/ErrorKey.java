@@ -74,8 +74,8 @@ public record ErrorKey(
     }
 
     /**
-     * As {@link #ofMasked}, but without what a log record adds. Incidents use this key, since a
-     * record may reach the block of its span only with a later compaction.
+     * Returns a key like {@link #ofMasked}, but without the data that a log record adds. Incidents
+     * use this key, since a record may reach the block of its span only with a later compaction.
      */
     public static ErrorKey ofSpanAlone(TraceCause error) {
         return ofMasked(error.hasWithoutLog() ? error.getWithoutLog() : error);

@@ -267,7 +267,10 @@ final class ErrorPropagation {
         }
     }
 
-    /** Of the suspects that are not refusals, and the errors that children passed over. */
+    /**
+     * Returns the last error among the suspects that are not refusals, and the errors that children
+     * passed over.
+     */
     private Optional<Failure> lastErrorBelow(int span, List<Failure> suspects) {
         Failure last = null;
         for (Failure child : suspects) {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * It stands in for an exception that only wraps it, and would otherwise put unrelated failures into
  * one group.
  *
- * @param message its first line; "" if it has none
+ * @param message the first line of its message; "" if it has none
  */
 record InnermostException(String type, String message) {
 
@@ -48,7 +48,10 @@ record InnermostException(String type, String message) {
                 || WRAPPER_MESSAGE.matcher(message).find();
     }
 
-    /** Empty if the stack trace has no cause. Of a group of exceptions, the first one counts. */
+    /**
+     * Finds the innermost exception of a stack trace; empty if it has no cause. In a group of
+     * exceptions, the first one counts.
+     */
     static Optional<InnermostException> in(String stackTrace) {
         List<String> lines = stackTrace.lines().toList();
         return ofPython(lines)

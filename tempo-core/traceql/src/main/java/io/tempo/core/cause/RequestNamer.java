@@ -27,7 +27,7 @@ final class RequestNamer {
     /** The span that received the request; {@code NONE} until the descent reaches one. */
     private int asked = SpanTree.NONE;
 
-    /** Its path; null until it is needed. */
+    /** The requested path; null until it is needed. */
     private String askedPath;
 
     private RequestNamer(SpanTree tree, SpanTextReader texts) {

@@ -371,7 +371,8 @@ final class RootCauseFinder {
         // Skip a time-out that lies below another one, so that each span is examined once.
         Set<Integer> examined = new HashSet<>();
         for (int origin : tree.downFrom(tree.roots())) {
-            // What a span without children gave up on is not in the trace.
+            // If a span without children timed out, the call that it waited for is not in the
+            // trace.
             if (tree.children(origin).length == 0
                     || !origins.contains(origin)
                     || examined.contains(origin)) {

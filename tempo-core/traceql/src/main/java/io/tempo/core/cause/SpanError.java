@@ -86,7 +86,7 @@ final class SpanError {
     /** Whether the type and the message are those of a log record. */
     private boolean isLogged;
 
-    /** That record. */
+    /** The log record that carries the exception. */
     private Logged record;
 
     /** The text that precedes the code in a message, such as "HTTP ". */

@@ -126,7 +126,7 @@ final class SpanTextReader {
     /**
      * The value of a field as text.
      *
-     * @param field its name in TraceQL
+     * @param field the field's name in TraceQL
      */
     record Value(String field, String text, boolean isNumber) {
 

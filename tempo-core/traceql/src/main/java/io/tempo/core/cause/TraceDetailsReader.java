@@ -61,7 +61,10 @@ public final class TraceDetailsReader {
         this(table, hint, false);
     }
 
-    /** With {@code marksJobs}, the details also say whether a trace's root may be a job. */
+    /**
+     * Creates a reader. With {@code marksJobs}, the details also say whether a trace's root may be
+     * a job.
+     */
     public TraceDetailsReader(TraceTable table, DetailsHint hint, boolean marksJobs) {
         this.table = table;
         this.marksJobs = marksJobs;

@@ -40,7 +40,9 @@ public final class DependencyNamer {
                             key -> new TableColumn.Attribute(AttributeScope.SPAN, key, true))
                     .toList();
 
-    /** What precedes the host in the target of a gRPC channel, such as {@code dns:///stock}. */
+    /**
+     * Matches the resolver prefix in the target of a gRPC channel, such as {@code dns:///stock}.
+     */
     private static final Pattern GRPC_RESOLVER =
             Pattern.compile("^(?:dns|xds|passthrough)://[^/]*/(?=.)");
 
@@ -214,7 +216,10 @@ public final class DependencyNamer {
         return mayHaveAddress(name) ? REMOTE_ADDRESS.matcher(name).replaceFirst("<ip>") : name;
     }
 
-    /** An IP address has two colons, or a dot before a digit. Most names have neither. */
+    /**
+     * A quick test for an IP address, which has two colons, or a dot before a digit. Most names
+     * have neither.
+     */
     private static boolean mayHaveAddress(String name) {
         for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
             if (dot + 1 < name.length() && Character.isDigit(name.charAt(dot + 1))) {

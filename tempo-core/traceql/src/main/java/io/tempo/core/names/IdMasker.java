@@ -4,9 +4,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells generated ids from the words that people choose, by their shape alone, and masks the ids. A
- * <em>word</em> is split at {@code _} and {@code -} into <em>parts</em>, which are judged one by
- * one: {@code order-8f3a91c2} becomes {@code order-<id>}.
+ * Distinguishes generated IDs from words that people chose, by their shape alone, and masks the
+ * IDs. A <em>word</em> is split at {@code _} and {@code -} into <em>parts</em>, which are
+ * classified one by one: {@code order-8f3a91c2} becomes {@code order-<id>}.
  *
  * <p>The limits were chosen with random ids, and with the names of functions in Java and Python.
  * Short ids without digits are often missed.

@@ -77,7 +77,7 @@ public final class InfrastructureSignatures {
 
     private static final Pattern ROUTE_SPAN = Pattern.compile("[A-Z]+ /\\S*[^/\\s]");
 
-    /** Of Istio, Consul, App Mesh and Kuma. */
+    /** Matches the names of inbound clusters in Istio, Consul, App Mesh and Kuma. */
     private static final Pattern INBOUND =
             Pattern.compile("inbound([|:]|$)|local_app|cds_ingress_|InboundPassthrough");
 
@@ -85,7 +85,7 @@ public final class InfrastructureSignatures {
             Pattern.compile(
                     "outbound([|:]|$)|.*\\.consul$|cds_egress_|(Passthrough|BlackHole)Cluster");
 
-    /** Of Node.js, Go's httptrace, .NET and Kong. */
+    /** Matches the DNS lookup spans of Node.js, Go's httptrace, .NET and Kong. */
     private static final Pattern LOOK_UP =
             Pattern.compile("(?i)dns[. ](lookup|resolve)\\w*( .*)?|(http|kong)\\.dns");
 
@@ -95,7 +95,10 @@ public final class InfrastructureSignatures {
                             + "|http\\.(getconn|connect|tls|headers|send|receive)"
                             + "|HTTP (wait_for_connection|connection_setup).*");
 
-    /** Of pg, JDBC, datasource-micrometer, otelsql and pgx, which may not name the database. */
+    /**
+     * Matches the connection pool spans of pg, JDBC, datasource-micrometer, otelsql and pgx, which
+     * may not name the database.
+     */
     private static final Pattern POOL_STEP =
             Pattern.compile(
                     "pg-pool\\.connect|\\w*DataSource\\.getConnection|pool\\.acquire|result-set"

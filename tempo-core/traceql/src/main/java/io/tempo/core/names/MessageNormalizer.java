@@ -149,7 +149,7 @@ public final class MessageNormalizer {
      * A piece of a span's name that is known to have few values, and so is protected from masking.
      *
      * @param sent the piece as the span's name has it
-     * @param shown what the operation's name has in its place
+     * @param shown the text that replaces it in the operation's name
      */
     record Part(String sent, String shown) {}
 
@@ -278,7 +278,10 @@ public final class MessageNormalizer {
         return field + " =~ " + literal(regexOf(masked));
     }
 
-    /** As {@link #condition}, for a text that is only a part of the field's value. */
+    /**
+     * Builds a condition like {@link #condition}, for a text that is only a part of the field's
+     * value.
+     */
     public static String containing(String field, String masked) {
         return field + " =~ " + literal("(?s:.*)" + regexOf(masked) + "(?s:.*)");
     }

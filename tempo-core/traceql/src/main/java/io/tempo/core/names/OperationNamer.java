@@ -38,11 +38,11 @@ import java.util.stream.Stream;
  *       route of the spans that handle the request below it.
  *   <li>A span that Express names only "request handler" gets its route.
  *   <li>A GraphQL operation whose span has only a general name, such as "query", gets its type and
- *       its own name. Likewise, "tools/call" of MCP gets its tool.
- *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. What has few
- *       values by the semantic conventions, such as a model or a {@linkplain RouteNamer route}, is
- *       not masked. The other such values are agents, tools, query summaries, stored procedures,
- *       RPC methods and templates. The span must have the value as an attribute.
+ *       its own name. In the same way, "tools/call" of MCP gets its tool.
+ *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. Values that the
+ *       semantic conventions define as low-cardinality, such as a model or a {@linkplain RouteNamer
+ *       route}, are not masked. The other such values are agents, tools, query summaries, stored
+ *       procedures, RPC methods and templates. The span must have the value as an attribute.
  * </ul>
  *
  * <p>Not thread-safe.

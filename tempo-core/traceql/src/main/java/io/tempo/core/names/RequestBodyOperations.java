@@ -29,7 +29,7 @@ public final class RequestBodyOperations {
     /** Bounds the work, also if parents form a cycle. */
     private static final int MAX_DEPTH = 32;
 
-    /** By server span; null if the table has no operation. */
+    /** The operation's span for each server span; null if the table has no operation. */
     private final int[] operations;
 
     /** Reads the operations of a table. The result is immutable. */

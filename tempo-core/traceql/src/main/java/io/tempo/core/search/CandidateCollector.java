@@ -20,8 +20,8 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Offers the traces of a table that may match to a result, those that rank highest first, and
- * builds only those that the result has room for. For one thread.
+ * Adds the candidate traces of a table to a search result, those that rank highest first, and
+ * builds only those that the result has room for. Not thread-safe.
  */
 final class CandidateCollector {
 
@@ -57,7 +57,7 @@ final class CandidateCollector {
     private boolean showsRoots = true;
 
     /**
-     * What a result shows of a trace beside its root and its times.
+     * The parts of a search result that describe a trace, besides its root and its times.
      *
      * @param services null for none
      */
@@ -145,7 +145,7 @@ final class CandidateCollector {
     }
 
     /**
-     * @param matches what matches in a trace; null if it does not match after all
+     * @param matches returns the matches in a trace; null if it does not match after all
      */
     void offer(IntFunction<Match> matches) {
         // A heap, since usually only the first few are ever taken.
@@ -177,7 +177,9 @@ final class CandidateCollector {
         }
     }
 
-    /** As {@link #offer}, but adds only the {@linkplain TraceMatch#at positions} of matches. */
+    /**
+     * Works like {@link #offer}, but adds only the {@linkplain TraceMatch#at positions} of matches.
+     */
     void offerPositions(IntPredicate matches) {
         showsRoots = false;
         offer(trace -> matches.test(trace) ? new Match(List.of(), null) : null);

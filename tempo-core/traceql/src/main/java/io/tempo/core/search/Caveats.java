@@ -15,8 +15,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What a result lacks, as messages for the user. The engine reports it, and every interface renders
- * it. Immutable.
+ * The warnings that say why a query result is incomplete, limited or estimated. The engine reports
+ * them, and every interface shows them to the user. Immutable.
  *
  * @param partial data that could not be read; the same query may find more later
  * @param limited limits that have ended a search or cut a list
@@ -24,10 +24,10 @@ import java.util.stream.Stream;
  */
 public record Caveats(List<String> partial, List<String> limited, List<String> estimated) {
 
-    /** Of a complete and exact result. */
+    /** The caveats of a complete and exact result. */
     public static final Caveats NONE = new Caveats(List.of(), List.of(), List.of());
 
-    /** Of a result that has as many entries as the request allows. */
+    /** The caveats of a result that has as many entries as the request allows. */
     public static final Caveats LIMIT_REACHED =
             limited("the result has reached the request's limit, and more may match");
 
@@ -67,7 +67,9 @@ public record Caveats(List<String> partial, List<String> limited, List<String> e
         return !partial.isEmpty();
     }
 
-    /** What is left out although the request has asked for it: all but {@link #LIMIT_REACHED}. */
+    /**
+     * Returns the messages about requested data that is missing: all but {@link #LIMIT_REACHED}.
+     */
     public List<String> missing() {
         List<String> missing = new ArrayList<>(concat(partial, limited));
         missing.removeAll(LIMIT_REACHED.limited);
@@ -79,7 +81,7 @@ public record Caveats(List<String> partial, List<String> limited, List<String> e
         return concat(concat(partial, limited), estimated);
     }
 
-    /** An object with the lists that are not empty. Long lists are shortened. */
+    /** Returns a JSON object with the non-empty lists of messages. Long lists are shortened. */
     public ObjectNode toJson() {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         shortened(partial).forEach(text -> json.withArrayProperty("partial").add(text));

@@ -21,7 +21,10 @@ import java.io.UncheckedIOException;
 import java.util.BitSet;
 import java.util.List;
 
-/** All traces that a query finds, rather than the newest. Immutable; thread-safe. */
+/**
+ * Finds all traces of a table that match a query, not only the newest as a search does. Immutable;
+ * thread-safe.
+ */
 public final class MatchingTraces {
 
     private final QueryPlan plan;
@@ -125,7 +128,10 @@ public final class MatchingTraces {
         return plan.readsAllAttributes();
     }
 
-    /** Those of them that overlap a window; unix nanoseconds, both included. */
+    /**
+     * Restricts the matches to traces that overlap a window, in Unix nanoseconds with both ends
+     * included.
+     */
     public MatchingTraces between(long newStartNanos, long newEndNanos) {
         return new MatchingTraces(plan, newStartNanos, newEndNanos, records);
     }
@@ -145,7 +151,7 @@ public final class MatchingTraces {
         }
     }
 
-    /** As {@link #in}, but throws {@link UncheckedIOException}. */
+    /** Works like {@link #in}, but throws {@link UncheckedIOException}. */
     public BitSet find(TraceTable table) {
         BitSet found = find(plan, table);
         if (records != Records.NONE && table.mayHaveLogRecords()) {

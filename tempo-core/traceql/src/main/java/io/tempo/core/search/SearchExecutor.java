@@ -19,7 +19,10 @@ import java.util.Optional;
  */
 public final class SearchExecutor implements TraceSearch {
 
-    /** Of so few traces, what results show is read along with the filters, which saves two waits. */
+    /**
+     * In a table with this few traces, the displayed fields are read together with the filters'
+     * columns, which saves two round trips.
+     */
     private static final int FEW_TRACES = 16;
 
     private final QueryPlan plan;
@@ -39,22 +42,24 @@ public final class SearchExecutor implements TraceSearch {
     }
 
     /**
-     * The search for a parsed and validated query.
+     * Creates the executor for a parsed and validated query.
      *
-     * @throws TraceQlException if it is one that finds no spans
+     * @throws TraceQlException if the query is not a search
      */
     public static SearchExecutor of(Query query) {
         return of(query, 0);
     }
 
     /**
-     * Likewise, but a table in a bucket gives only the {@linkplain TraceMatch#at positions} of its matches if it has many.
+     * Creates an executor that returns only the {@linkplain TraceMatch#at positions} of the matches
+     * of a table in a bucket, if it has many.
      *
-     * @param positionsFrom how many these are at least; 0 for never
+     * @param positionsFrom the number of matches from which only positions are returned; 0 for
+     *     never
      */
     public static SearchExecutor of(Query query, int positionsFrom) {
         QueryPlan plan = QueryPlan.of(query);
-        // To read a match again would take the pages of all attributes.
+        // Do not defer such matches: reading one again would fetch the pages of all attributes.
         return new SearchExecutor(
                 plan, DetailsHint.of(query), query.hints(), plan.readsAllAttributes() ? 0 : positionsFrom);
     }
@@ -75,7 +80,8 @@ public final class SearchExecutor implements TraceSearch {
     @Override
     public boolean readAhead(TraceTable table, SearchRequest request, int expected) {
         List<TableColumn> more = new ArrayList<>();
-        // If all traces fit in the result, as those of a sample do, no ranking saves their pages.
+        // If all traces fit in the result, as those of a sample do, ranking them first would save
+        // no reads.
         boolean areFew = table.traceCount() <= Math.max(FEW_TRACES, positionsFrom == 0 ? expected : 0);
         if (areFew) {
             more.addAll(TableSearch.shownColumns(plan, details));

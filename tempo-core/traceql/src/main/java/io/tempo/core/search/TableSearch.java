@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One search in one table. For one thread.
+ * Runs one TraceQL search on one table. Not thread-safe.
  *
  * <p>Blocks are sorted by trace id, so the newest traces are spread over all row groups. Filters
  * run over whole columns; columns that only results need (span ids, times, trees, selected
@@ -56,7 +56,7 @@ final class TableSearch {
 
     private CandidateCollector candidates;
 
-    /** Of the whole table; null until it is needed. */
+    /** The query's evaluation on the whole table; null until it is needed. */
     private TableEvaluation evaluation;
 
     private Batch batch;
@@ -130,7 +130,7 @@ final class TableSearch {
         return evaluation;
     }
 
-    /** For a candidate that the filters have found. */
+    /** Returns whether a candidate that the filters have found matches the whole query. */
     private boolean matches(int trace) {
         return evaluation().isExact() || !evaluation().spanSets(trace).isEmpty();
     }
@@ -215,7 +215,7 @@ final class TableSearch {
             return new CandidateCollector.Match(sets, source.serviceStats(index), details);
         }
 
-        /** At the first match, fetches in one round what results show. */
+        /** Prefetches the columns that results show, in one round at the first match. */
         private void readAhead() {
             if (hasReadAhead || !source.isRemote()) {
                 return;

@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
  */
 public final class TagNames {
 
-    /** What is listed as names of intrinsics, whatever the data. */
+    /** The names of the intrinsics, which are listed whatever the data is. */
     public static final List<String> INTRINSICS =
             List.of(
                     "duration",

@@ -71,7 +71,7 @@ public final class TagValues {
         keywords(field).forEach(word -> add(new TypedValue(TypedValue.KEYWORD, word)));
     }
 
-    /** What the older API, whose names have no scope, means by a name. */
+    /** Returns the field that an unscoped name means in the v1 API. */
     public static Field unscopedField(String name) {
         Intrinsic intrinsic = UNSCOPED_NAMES.get(name);
         return intrinsic != null
@@ -161,7 +161,7 @@ public final class TagValues {
                 && value.value().equals(LogRecordSpans.SPAN_NAME);
     }
 
-    /** Whose values these are. */
+    /** Returns the field whose values are collected. */
     public Field field() {
         return field;
     }

@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * A trace competes with the position of its best fragment, so that the order in which fragments are
  * added does not decide which traces are kept. Thread-safe.
  *
- * <p>Whoever offers traces asks {@link #mayEnter} before building one, and can leave out whole
- * tables whose traces all rank below {@link #thresholdNanos}.
+ * <p>Callers check {@link #mayEnter} before they build a trace, and can skip whole tables whose
+ * traces all rank below {@link #thresholdNanos}.
  */
 public final class TopTraces {
 
@@ -40,7 +40,7 @@ public final class TopTraces {
     /**
      * A trace that is kept.
      *
-     * @param best of its fragments the one that comes first
+     * @param best the fragment that ranks highest
      * @param merged all of its fragments
      */
     public record Kept(TraceMatch best, TraceMatch merged) {
@@ -74,7 +74,7 @@ public final class TopTraces {
     }
 
     /**
-     * As above, for some traces only.
+     * Creates a collector that accepts only some traces.
      *
      * @param wanted tells them
      * @param after only traces and fragments that come after it {@link #mayEnter}
@@ -248,7 +248,8 @@ public final class TopTraces {
     }
 
     /**
-     * What to {@link #add} to another instance: each trace, after its best fragment if it has more.
+     * Returns the entries to {@link #add} to another instance: each trace, preceded by its best
+     * fragment if it has several.
      */
     public synchronized List<TraceMatch> parts() {
         List<TraceMatch> parts = new ArrayList<>(ordered.size());

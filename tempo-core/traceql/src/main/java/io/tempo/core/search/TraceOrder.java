@@ -11,9 +11,9 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * Which traces a search prefers, and in which order it shows them. Each order has a rank in
- * nanoseconds, compared as unsigned, that says most of it; what is equal is ordered by the latest
- * start, then by the smaller trace id.
+ * The sort order of a search, which also decides which traces it keeps. Each order sorts mainly by
+ * a rank in nanoseconds, compared as unsigned. Ties are ordered by the latest start, then by the
+ * smaller trace ID.
  */
 public enum TraceOrder {
     /** The latest start first. */
@@ -41,8 +41,8 @@ public enum TraceOrder {
         }
     },
     /**
-     * By a hash of the trace id, so that the first traces are a uniform sample, and the same one in
-     * every process: {@code with (order="random")}.
+     * Orders by a hash of the trace ID, so that the first traces are a uniform sample that is the
+     * same in every process: {@code with (order="random")}.
      */
     RANDOM("random") {
         @Override
@@ -80,7 +80,7 @@ public enum TraceOrder {
     }
 
     /**
-     * What a query's hints ask for; {@link #NEWEST} if nothing.
+     * Returns the order that a query's hints ask for; {@link #NEWEST} by default.
      *
      * @throws TraceQlException if they ask for an order that there is not
      */
@@ -137,7 +137,7 @@ public enum TraceOrder {
         return z ^ z >>> 31;
     }
 
-    /** What is shown first comes first. */
+    /** Returns a comparator that sorts matches in display order. */
     public Comparator<TraceMatch> comparator() {
         return comparator;
     }
@@ -159,7 +159,7 @@ public enum TraceOrder {
         return rankNanos(position.traceId(), position.startNanos(), position.durationNanos());
     }
 
-    /** As {@link #comparator}. */
+    /** Compares two traces like {@link #comparator}. */
     int compare(
             long startA, long durationA, TraceId idA, long startB, long durationB, TraceId idB) {
         int c =

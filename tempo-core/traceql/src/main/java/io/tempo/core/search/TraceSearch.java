@@ -9,7 +9,7 @@ public interface TraceSearch {
     /**
      * Adds the matches of one table to those of others.
      *
-     * @param stats what was looked at is added to this
+     * @param stats receives the counts of the inspected data
      * @throws io.tempo.core.traceql.engine.TraceQlEvaluationException if the query cannot be
      *     evaluated on the table's spans
      * @throws java.util.concurrent.CancellationException if the request is cancelled

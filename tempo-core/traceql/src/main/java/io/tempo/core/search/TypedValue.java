@@ -5,10 +5,10 @@ import io.tempo.core.tempopb.TagValue;
 import io.tempo.core.traceql.GoFloatFormat;
 
 /**
- * A value of a tag.
+ * A tag's value, with its type.
  *
  * @param type {@code string}, {@code int}, {@code float}, {@code bool} or {@code keyword}
- * @param value as text
+ * @param value the value as text
  */
 public record TypedValue(String type, String value) {
 
@@ -17,10 +17,10 @@ public record TypedValue(String type, String value) {
     public static final String FLOAT = "float";
     public static final String BOOL = "bool";
 
-    /** A word of the language: a status or a kind. */
+    /** The type of TraceQL keywords: statuses and span kinds. */
     public static final String KEYWORD = "keyword";
 
-    /** A number or a boolean of a column, as {@link ValueType} has it. */
+    /** Converts a column's number or boolean, whose type is a {@link ValueType}. */
     public static TypedValue of(byte type, long value) {
         return switch (type) {
             case ValueType.INT -> new TypedValue(INT, Long.toString(value));

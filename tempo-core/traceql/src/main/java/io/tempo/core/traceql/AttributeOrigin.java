@@ -18,7 +18,7 @@ public enum AttributeOrigin {
         this.prefix = prefix;
     }
 
-    /** What precedes the scope in a query, with its dot; empty for {@link #OWN}. */
+    /** Returns the prefix of the scope in a query, with its dot; empty for {@link #OWN}. */
     public String prefix() {
         return prefix;
     }

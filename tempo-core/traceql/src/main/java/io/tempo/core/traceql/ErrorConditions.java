@@ -8,7 +8,7 @@ import io.tempo.core.traceql.FieldExpression.Literal;
 
 import java.util.stream.Stream;
 
-/** Tells the conditions of a query that select errors. */
+/** Recognizes the conditions of a query that select errors. */
 public final class ErrorConditions {
 
     static final Static OK = new Static.StringValue(SpanOutcome.OK.word());
@@ -32,8 +32,8 @@ public final class ErrorConditions {
     }
 
     /**
-     * What some span meets in each trace that meets a condition for another {@code trace:outcome}
-     * than "ok". Some outcomes need no failed span, but only a logged exception.
+     * Returns a span condition that holds somewhere in each trace whose {@code trace:outcome} meets
+     * a condition and is not "ok". Some outcomes need no failed span, but only a logged exception.
      */
     static FieldExpression ofSomeSpan(BinaryOperation onTraceOutcome) {
         Position at = onTraceOutcome.left().at();

@@ -2,7 +2,7 @@ package io.tempo.core.traceql;
 
 import java.math.BigDecimal;
 
-/** Doubles in the textual form of Go's {@code strconv} and {@code fmt} packages. */
+/** Formats doubles as Go's {@code strconv} and {@code fmt} packages do. */
 public final class GoFloatFormat {
 
     private GoFloatFormat() {}
@@ -17,7 +17,8 @@ public final class GoFloatFormat {
     }
 
     /**
-     * As {@link #floatText(double)}, but in exponent form only from 1e21 on, like Go's {@code %v}.
+     * Formats like {@link #floatText(double)}, but uses an exponent only from 1e21 on, like Go's
+     * {@code %v}.
      */
     public static String valueText(double value) {
         return floatText(value, 21);

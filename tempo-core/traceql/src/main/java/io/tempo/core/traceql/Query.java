@@ -5,9 +5,9 @@ import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
 import java.util.stream.Stream;
 
 /**
- * A whole query.
+ * A parsed TraceQL query, with its hints.
  *
- * @param body what is asked
+ * @param body the query without its hints
  * @param hints the last {@code with(...)} list; {@link Hints#NONE} without one
  */
 public record Query(QueryBody body, Hints hints) {

@@ -166,7 +166,7 @@ public final class SearchWords {
                 || Character.isSpaceChar(text.charAt(at));
     }
 
-    /** A word of nothing but punctuation is kept. */
+    /** Strips the punctuation around a word, unless the word consists only of punctuation. */
     private static String withoutPunctuation(String word) {
         int from = 0;
         int to = word.length();
@@ -212,7 +212,7 @@ public final class SearchWords {
         return source;
     }
 
-    /** Each word by itself. */
+    /** Splits this search into one search for each word. */
     public List<SearchWords> each() {
         return split(source).stream()
                 .map(word -> new SearchWords(join(List.of(word)), List.of(word)))
@@ -220,8 +220,8 @@ public final class SearchWords {
     }
 
     /**
-     * What a value with the first word has; empty if that depends on more than ASCII bytes or a
-     * number.
+     * Returns a prefilter for values that contain the first word; empty if that depends on more
+     * than ASCII bytes or a number.
      */
     public Optional<ValuePrefilter> probe() {
         if (!isAscii || (failure & 1) != 0) {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
-/** Tells what a validated query can know from a fragment of a trace. */
+/** Analyses what a validated query can conclude from a single fragment of a trace. */
 public final class SpanRelations {
     private SpanRelations() {}
 

@@ -45,7 +45,8 @@ final class TagQueryRepair {
     }
 
     /**
-     * What stands before a mistake: its condition becomes {@code true}, and nothing follows.
+     * Returns the tokens before a syntax error. The incomplete condition becomes {@code true}, and
+     * the rest is dropped.
      *
      * @return empty if there is nothing
      */
@@ -78,7 +79,7 @@ final class TagQueryRepair {
         return a.line() < b.line() || (a.line() == b.line() && a.column() < b.column());
     }
 
-    /** With all braces and parentheses closed, and an end. */
+    /** Returns the tokens with all braces and parentheses closed, and with an end token. */
     private static List<Token> closed(List<Token> tokens, Position end) {
         Deque<String> open = new ArrayDeque<>();
         for (Token token : tokens) {

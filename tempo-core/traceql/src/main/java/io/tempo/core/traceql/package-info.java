@@ -1,7 +1,7 @@
 /**
- * The TraceQL language: text in, a checked syntax tree out. {@link io.tempo.core.traceql.TraceQl}
- * is the door; the tree is made of sealed interfaces and records that know their place in the text.
- * Nothing here reads spans: evaluation lives elsewhere and never comes back in.
+ * The TraceQL language, from text to a validated syntax tree. {@link io.tempo.core.traceql.TraceQl}
+ * is the entry point. The tree consists of sealed interfaces and records that know their position
+ * in the text. Nothing here reads spans or depends on the evaluation.
  *
  * <p>The main groups of classes, each with the one to read first:
  *

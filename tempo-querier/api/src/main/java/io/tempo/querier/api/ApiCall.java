@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionException;
 /** A request to the query API over HTTP. */
 record ApiCall(ServiceRequestContext ctx, HttpRequest request, Caller caller) {
 
-    /** Those of the URL's query, and the variables in its path. */
+    /** Returns the parameters in the URL's query, and the variables in its path. */
     Parameters parameters() {
         return new Parameters(
                 ctx.queryParams().toBuilder().set(ctx.pathParams().entrySet()).build());
@@ -55,14 +55,14 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, Caller caller) {
         return new ApiException(HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
     }
 
-    /** As {@link #collectBody}, for a body that is too small to need a shared budget. */
+    /** Reads a body that is too small to need the shared budget of {@link #collectBody}. */
     byte[] body(int maxBytes) throws ApiException {
         try (RequestBody body = collectBody(new MemoryAccount(maxBytes), maxBytes)) {
             return Arrays.copyOf(body.bytes(), body.length());
         }
     }
 
-    /** As {@link #body}, parsed; a missing node if it is blank. */
+    /** Parses the {@link #body} as JSON; a missing node if it is blank. */
     JsonNode jsonBody(int maxBytes) throws ApiException {
         try {
             return JsonBody.parse(body(maxBytes));

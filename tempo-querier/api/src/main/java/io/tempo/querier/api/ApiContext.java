@@ -34,7 +34,7 @@ record ApiContext(
         Function<TenantId, QueryLimits> tenantLimits,
         Clock clock) {
 
-    /** A query of several tenants has the limits of the first. */
+    /** Returns a caller's query limits. A query of several tenants has the limits of the first. */
     QueryLimits limits(Caller caller) {
         return tenantLimits.apply(caller.first());
     }
@@ -53,7 +53,7 @@ record ApiContext(
         }
     }
 
-    /** A query that begins now, with the time limit of its kind. */
+    /** Creates the context of a query that begins now, with the timeout of its kind. */
     QueryContext query(
             Caller caller, Operation operation, String text, ExplainListener explanation) {
         Duration own = operation == Operation.SEARCH ? config.search().timeout() : Duration.ZERO;

@@ -68,8 +68,8 @@ final class ApiHandler {
     }
 
     /**
-     * Gives a query the time that its client is willing to wait, on top of the server's limit, so
-     * that the client gives up first. The client gets no more time to read the answer.
+     * Extends a query's timeout by the time that its client is willing to wait, so that the client
+     * gives up first. The client gets no more time to read the response.
      */
     private static void waitAsPreferred(
             ServiceRequestContext ctx, HttpRequest request, CompletableFuture<?> answer) {

@@ -74,7 +74,10 @@ final class DiagnosisApi {
         return new DiagnosisApi(api, Optional.of(more));
     }
 
-    /** A report in JSON. Its {@code warnings} begin with the data that the request has not read. */
+    /**
+     * Converts a report to JSON. Its {@code warnings} begin with the data that the request has not
+     * read.
+     */
     static ObjectNode json(Record report, Caller caller) {
         ObjectNode json = JsonTrees.of(report);
         Set<String> warnings = new LinkedHashSet<>(caller.caveats().missing());
@@ -121,7 +124,7 @@ final class DiagnosisApi {
                                 : IncidentFinder.find(session, filter, details));
     }
 
-    /** A report with the one incident that has an id. */
+    /** Returns a report with only the incident that has the requested ID. */
     IncidentReport incident(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         String text = parameters.text("id").orElse("");
@@ -290,13 +293,13 @@ final class DiagnosisApi {
                 parsed.axis().endNanos() / SECOND);
     }
 
-    /** Makes an answer from some traces. */
+    /** Computes a report from some traces. */
     @FunctionalInterface
     private interface Answering<T> {
         T answer(DiagnosisSession session) throws InterruptedException;
     }
 
-    /** Makes an answer within the time limit of a search. */
+    /** Computes a report within the timeout of a search. */
     private <T> T answer(
             Parameters parameters, Caller caller, DiagnosisFilter filter, Answering<T> answering)
             throws ApiException, InterruptedException {
@@ -351,7 +354,10 @@ final class DiagnosisApi {
                 parsed.window().endSeconds());
     }
 
-    /** By default the time before; with a query of its own, the same time. */
+    /**
+     * Returns the baseline of a comparison: by default the preceding time range, or the same range
+     * if the baseline has its own query.
+     */
     private DiagnosisFilter baseline(Parameters parameters, DiagnosisFilter current, Caller caller)
             throws ApiException {
         Optional<String> ownQuery = parameters.text("baselineQ");

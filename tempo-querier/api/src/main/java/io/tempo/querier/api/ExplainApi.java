@@ -10,9 +10,9 @@ import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.SearchParameters;
 
 /**
- * {@code /api/query/explain}: does what a search or a metrics query would do, and answers what was
- * looked at for it, what was left out, and why. A metrics query is one over intervals, or with
- * {@code instant=true} over the whole time.
+ * Serves {@code /api/query/explain}, which runs a search or a metrics query, and reports which data
+ * it read, which it skipped, and why. A metrics query is a range query, or an instant query with
+ * {@code instant=true}.
  */
 final class ExplainApi {
 

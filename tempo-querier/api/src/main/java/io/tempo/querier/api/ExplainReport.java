@@ -29,9 +29,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
- * summed up by the source that they look at, and sources beyond {@link #MAX_SOURCES} are summed up
- * together. In its JSON, times are in RFC 3339 and durations in milliseconds. Thread-safe.
+ * Collects the output of {@code explain} for one query: which data was read, which was skipped, and
+ * why. Its size is bounded: jobs are summed up by their source, and sources beyond {@link
+ * #MAX_SOURCES} are summed up together. In its JSON, times are in RFC 3339 and durations in
+ * milliseconds. Thread-safe.
  */
 final class ExplainReport implements ExplainListener {
 
@@ -69,7 +70,7 @@ final class ExplainReport implements ExplainListener {
     /** Data that the window leaves out. */
     private record LeftOut(String place, String kind, String reason) {}
 
-    /** What the jobs on one source came to. */
+    /** The totals of the jobs on one source. */
     private static final class SourceJobs {
         /** The block, or the block that live data is going to be. */
         private final String name;
@@ -117,7 +118,10 @@ final class ExplainReport implements ExplainListener {
         this(startNanos, endNanos, true);
     }
 
-    /** Likewise. The diagnosis also reads baselines, so its window leaves out no data. */
+    /**
+     * Creates a report that may cover data outside the window, since the diagnosis also reads
+     * baselines.
+     */
     ExplainReport(long startNanos, long endNanos, boolean readsOnlyWindow) {
         this.readsOnlyWindow = readsOnlyWindow;
         this.startNanos = startNanos;
@@ -247,7 +251,7 @@ final class ExplainReport implements ExplainListener {
      * The report, once the query has ended.
      *
      * @param outline what the query does
-     * @param settings what applies to it beside its text, in words
+     * @param settings descriptions of the settings that apply to the query besides its text
      */
     synchronized ObjectNode toJson(QueryOutline outline, List<String> settings) {
         ObjectNode root = Json.MAPPER.createObjectNode().put("query", outline.text());

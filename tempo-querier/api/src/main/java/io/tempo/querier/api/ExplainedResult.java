@@ -8,7 +8,7 @@ import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.response.ResponseFormat;
 
 /**
- * An answer, and how it came about.
+ * A query's result, together with its {@code explain} report.
  *
  * @param report see {@link ExplainReport}
  */
@@ -22,7 +22,7 @@ record ExplainedResult(Message answer, ObjectNode report) {
         return format.response(answer, PARAMETER, report.toString());
     }
 
-    /** The report alone. */
+    /** Returns a response with only the report. */
     HttpResponse report(ResponseFormat format) throws ApiException {
         if (format != ResponseFormat.JSON) {
             throw ApiException.badRequest("this endpoint answers in JSON only");

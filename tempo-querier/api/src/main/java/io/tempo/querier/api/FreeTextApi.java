@@ -62,7 +62,7 @@ final class FreeTextApi {
     private final ApiContext api;
 
     /**
-     * What a text stands for.
+     * The TraceQL query that a free text was translated to.
      *
      * @param query the text itself if it is meant as TraceQL, and then perhaps invalid
      * @param correction a valid query that was probably meant by that
@@ -153,7 +153,10 @@ final class FreeTextApi {
         return Interpretation.of(typed.query(), typed.notes(), Optional.empty());
     }
 
-    /** Empty if none of the traces exists: the ids may then be hashes, which are words. */
+    /**
+     * Interprets a text as trace IDs; empty if none of these traces exists, since they may then be
+     * hashes to search for.
+     */
     private Optional<Interpretation> ofTraceIds(List<TraceId> ids, Caller caller)
             throws ApiException, InterruptedException {
         if (ids.size() > MAX_LISTED_IDS) {

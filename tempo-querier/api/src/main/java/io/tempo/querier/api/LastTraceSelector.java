@@ -15,7 +15,7 @@ public final class LastTraceSelector {
 
     public static final Duration LOOKS_BACK = Duration.ofDays(1);
 
-    /** An application's clock may be a little ahead. */
+    /** How far into the future to search, since an application's clock may be a little ahead. */
     public static final Duration LOOKS_AHEAD = Duration.ofMinutes(1);
 
     /** The limit of each search. */

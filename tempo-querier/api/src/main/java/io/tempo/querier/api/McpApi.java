@@ -42,7 +42,7 @@ final class McpApi implements AutoCloseable {
 
     private final McpServer<Caller> server;
 
-    /** By tenants and session id. */
+    /** The open streams, by tenants and session ID. */
     private final Map<String, HttpResponseWriter> streams = new ConcurrentHashMap<>();
 
     private volatile boolean closed;

@@ -14,18 +14,18 @@ import java.util.Map;
  * the tool's argument {@code short}.
  */
 enum McpResponseDetail {
-    /** With all fields of the HTTP API; the default of the tools that Tempo has too. */
+    /** All fields of the HTTP API. It is the default of the tools that Tempo also has. */
     FULL(
             ResponseTruncator.MAX_BYTES,
             "true is recommended: a few kB, without the fields for pages"),
 
-    /** In the {@link CompactResponses}; the default of the other tools. */
+    /** The form of {@link CompactResponses}. It is the default of the other tools. */
     SHORT(
             CompactResponses.MAX_BYTES,
             "false gives all fields, more entries and examples, in up to 50 kB. A count that is"
                     + " missing is 0");
 
-    /** Enough to show when something began and ended. */
+    /** The time steps in a short response, enough to show when something began and ended. */
     static final int STEPS = 12;
 
     private static final String ARGUMENT = "short";
@@ -43,7 +43,7 @@ enum McpResponseDetail {
         return new Tool.Argument(ARGUMENT, description, false, List.of("true", "false"));
     }
 
-    /** This form, unless the arguments choose one. */
+    /** Returns the level of detail that the arguments choose, or this one by default. */
     McpResponseDetail unlessIn(Map<String, String> arguments) {
         String chosen = arguments.get(ARGUMENT);
         return chosen == null ? this : chosen.equals("true") ? SHORT : FULL;
@@ -62,7 +62,7 @@ enum McpResponseDetail {
         return limited(type, apply(answer), advice);
     }
 
-    /** An answer that has this form, within its limit. */
+    /** Truncates a response to this level's size limit. */
     Tool.Content limited(String type, ObjectNode answer, String advice) {
         return Tool.Content.json(
                 type,

@@ -102,7 +102,10 @@ final class McpStackTraces {
         return Optional.empty();
     }
 
-    /** That of the example's span, or else that of the same exception in a log record. */
+    /**
+     * Returns the stack trace of the example's span, or else that of the same exception in a log
+     * record.
+     */
     private Optional<String> stackTraceOf(JsonNode group, JsonNode example, Caller caller)
             throws ApiException, InterruptedException {
         String spanId = example.path("spanID").asText();

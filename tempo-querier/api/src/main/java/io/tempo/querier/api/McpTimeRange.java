@@ -49,7 +49,10 @@ record McpTimeRange(Instant start, Instant end) {
         return all;
     }
 
-    /** Without any time, the tag API chooses the last day, as far as the tenant may search it. */
+    /**
+     * Returns the time range of a tag query. Without any time, the tag API uses the last day, as
+     * far as the tenant may search it.
+     */
     static Parameters ofTags(Map<String, String> arguments, Instant now) throws ApiException {
         return Stream.of("start", "end", "since").anyMatch(arguments::containsKey)
                 ? of(arguments, now, Duration.ofDays(1)).inSeconds()
@@ -79,7 +82,9 @@ record McpTimeRange(Instant start, Instant end) {
                 .with("end", end.getEpochSecond());
     }
 
-    /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
+    /**
+     * Parses a time argument: RFC 3339, {@code now}, or a relative time such as {@code now-15m}.
+     */
     static Optional<Instant> time(Map<String, String> arguments, String name, Instant now)
             throws ApiException {
         return Parameters.NONE

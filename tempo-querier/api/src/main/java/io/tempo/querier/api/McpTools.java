@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The query API as tools of a language model. */
+/** Defines the MCP tools through which a language model uses the query API. */
 final class McpTools {
 
     private static final int MAX_CHANGED_OPERATIONS = 10;

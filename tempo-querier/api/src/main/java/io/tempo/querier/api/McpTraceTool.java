@@ -87,7 +87,7 @@ final class McpTraceTool {
             throw new ApiException(
                     HttpStatus.NOT_FOUND, "there is no trace " + Parameters.quoted(id));
         }
-        // Of the whole trace, whatever the filter leaves.
+        // The details describe the whole trace, regardless of the span filter.
         TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
         ObjectNode spans = LlmFormat.trace(filtered(response, filter));
         if (spans.isEmpty()) {

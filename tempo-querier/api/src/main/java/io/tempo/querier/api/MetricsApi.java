@@ -25,7 +25,10 @@ import io.tempo.querier.job.SeriesTask;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code /api/metrics/query_range} and {@code /api/metrics/query}, and their streams. */
+/**
+ * Serves TraceQL metrics: {@code /api/metrics/query_range}, {@code /api/metrics/query}, and their
+ * gRPC streams.
+ */
 final class MetricsApi {
 
     private final ApiContext api;
@@ -149,7 +152,7 @@ final class MetricsApi {
         return api.frontend().metrics(query, task, question.maxSeries(), partial);
     }
 
-    /** What of a growing answer has been sent: it grows towards the past. */
+    /** Tracks which part of a streamed result has been sent. The result grows towards the past. */
     private static final class Growth {
 
         private int sentFrom;

@@ -38,7 +38,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The public query API over HTTP. */
+/** Registers the routes of the public query API: HTTP, gRPC streams and MCP. */
 public final class QueryApi implements AutoCloseable {
 
     private static final int MIN_BYTES_TO_COMPRESS = 1024;
@@ -82,9 +82,9 @@ public final class QueryApi implements AutoCloseable {
     private final StreamingApi streaming;
 
     /**
-     * An API.
+     * Creates the API.
      *
-     * @param limits what a tenant's queries may do now
+     * @param limits returns a tenant's current query limits
      */
     public QueryApi(
             QueryFrontend frontend,
@@ -115,7 +115,7 @@ public final class QueryApi implements AutoCloseable {
     /**
      * Adds the endpoints to a server.
      *
-     * @param prefix what their paths begin with; may be ""
+     * @param prefix the prefix of the routes' paths; may be ""
      */
     public void register(ServerBuilder server, String prefix) {
         String api = prefix + "/api";
@@ -166,7 +166,7 @@ public final class QueryApi implements AutoCloseable {
     /**
      * Adds the endpoints of pinned traces to a server.
      *
-     * @param prefix as of {@link #register}
+     * @param prefix the path prefix, as for {@link #register}
      */
     public void registerPins(ServerBuilder server, String prefix, PinStore pins, PinPolicy rules) {
         new PinApi(context, pins, rules).register(server, prefix + "/api/pins", handler);
@@ -175,7 +175,8 @@ public final class QueryApi implements AutoCloseable {
     /**
      * Adds the streaming gRPC service to a server.
      *
-     * @param prefix as of {@link #register}: browsers find it there, too
+     * @param prefix the path prefix, as for {@link #register}, under which browsers also find the
+     *     streams
      */
     public void registerStreams(ServerBuilder server, String prefix) {
         ServerServiceDefinition methods = streaming.bindService();
@@ -189,7 +190,7 @@ public final class QueryApi implements AutoCloseable {
         server.service(service.build(), RoutePermission.READ);
     }
 
-    /** Makes what a page of the web UI shows. */
+    /** Computes the report that a page of the web UI shows. */
     private interface Report {
         Record of(DiagnosisApi api, Parameters parameters, Caller caller)
                 throws ApiException, InterruptedException;
@@ -229,7 +230,8 @@ public final class QueryApi implements AutoCloseable {
                 service.decorate(
                         EncodingService.builder()
                                 .encoderFactories(encoders)
-                                // Its default leaves out protobuf, and JSON without a charset.
+                                // Armeria's default would leave out protobuf, and JSON without a
+                                // charset.
                                 .encodableContentTypes(type -> true)
                                 .minBytesToForceChunkedEncoding(MIN_BYTES_TO_COMPRESS)
                                 .newDecorator()));

@@ -28,7 +28,10 @@ final class RootCauseApi {
 
     private static final int MAX_BODY_BYTES = 256 << 20;
 
-    /** A body is copied or converted, and then made into columns. */
+    /**
+     * The memory needed per byte of a body, which is copied or converted, and then decoded into
+     * columns.
+     */
     private static final long DECODING_FACTOR = 3;
 
     private final TraceApi traces;

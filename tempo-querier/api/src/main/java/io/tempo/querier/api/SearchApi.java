@@ -27,7 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /api/search}, and its stream. */
+/** Serves TraceQL searches: {@code /api/search}, and its gRPC stream. */
 final class SearchApi {
 
     private final ApiContext api;
@@ -57,7 +57,7 @@ final class SearchApi {
                 : format.response(reply, SearchParameters.CURSOR, "\"" + answer.moment() + '"');
     }
 
-    /** Answers; partial answers have the best traces found so far. */
+    /** Runs a search; partial results have the best traces found so far. */
     SearchResponse search(
             Parameters parameters, Caller caller, PartialResultListener<SearchResponse> partial)
             throws ApiException, InterruptedException {
@@ -68,7 +68,7 @@ final class SearchApi {
                 caller);
     }
 
-    /** Answers, and reports what was looked at. */
+    /** Runs a search, and reports which data it has read. */
     ExplainedResult explained(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         SearchParameters search = api.search(parameters, caller);

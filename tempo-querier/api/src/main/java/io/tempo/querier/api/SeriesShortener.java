@@ -72,7 +72,7 @@ final class SeriesShortener {
     /**
      * Returns in how many steps all series of a response would fit, which may be 0.
      *
-     * @param steps those of the response, which is returned if it fits
+     * @param steps the steps of the response, which are returned if it fits
      */
     static int fittingSteps(ObjectNode response, int steps, int maxBytes) {
         long fixed = ResponseTruncator.sizeOf(response);

@@ -30,8 +30,8 @@ import java.util.concurrent.Executor;
 import java.util.function.UnaryOperator;
 
 /**
- * The query API as gRPC streams. A request is turned into the parameters that the HTTP API takes,
- * so that both check, default and limit alike.
+ * Serves the query API as gRPC streams. A request is converted to the parameters of the HTTP API,
+ * so that both apply the same checks, defaults and limits.
  */
 final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
 
@@ -139,7 +139,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
                 : new BigDecimal(Long.toUnsignedString(nanos)).movePointLeft(9).toPlainString();
     }
 
-    /** In a request, 0 is "not given". */
+    /** Converts a request's number to a parameter, where 0 means that it is not set. */
     private static String unsigned(int value) {
         return value == 0 ? "" : Integer.toUnsignedString(value);
     }

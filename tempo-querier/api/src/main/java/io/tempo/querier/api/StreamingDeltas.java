@@ -14,7 +14,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * What of a growing answer a client has not been sent yet. Each function remembers for one stream.
+ * Computes which parts of a growing result a streaming client has not received yet. Each function
+ * keeps the state of one stream.
  */
 final class StreamingDeltas {
 

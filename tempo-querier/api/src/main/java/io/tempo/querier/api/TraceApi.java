@@ -39,12 +39,15 @@ import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** {@code /api/traces/{id}}, {@code /api/v2/traces/{id}} and its outline. */
+/**
+ * Serves trace lookups by ID: {@code /api/traces/{id}}, {@code /api/v2/traces/{id}}, and the
+ * trace's outline.
+ */
 final class TraceApi {
 
     private static final String ID = "traceID";
 
-    /** Spans of an outline. */
+    /** The most spans in an outline. */
     private static final int MAX_OUTLINE = 1_000_000;
 
     private static final String TO_READ_ALL =
@@ -150,8 +153,8 @@ final class TraceApi {
     }
 
     /**
-     * The second version's answer in memory; a trace without spans if there is none. A trace that
-     * is too large for that is cut to its oldest spans.
+     * Returns the response of the v2 API in memory: a trace without spans if there is none. A trace
+     * that is too large is truncated to its oldest spans.
      */
     TraceByIDResponse v2(String id, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
@@ -205,7 +208,8 @@ final class TraceApi {
     }
 
     /**
-     * All spans without their attributes, as columns; {@code max_bytes_per_trace} does not count.
+     * Responds with all spans without their attributes, as columns; {@code max_bytes_per_trace}
+     * does not apply.
      */
     HttpResponse outline(ApiCall call) throws Exception {
         Parameters parameters = call.parameters();

@@ -22,7 +22,7 @@ import io.tempo.querier.job.SpanFilter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code /api/v2/traces/batch}: several whole traces in one response. */
+/** Serves {@code /api/v2/traces/batch}, which returns several whole traces in one response. */
 final class TraceBatchApi {
 
     private static final int MAX_IDS = 1000;

@@ -17,7 +17,7 @@ import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.response.ResponseFormat;
 import io.tempo.querier.frontend.context.Caller;
 
-/** {@code /api/v2/traces/diff}: how two traces differ. */
+/** Serves {@code /api/v2/traces/diff}, which compares two traces. */
 final class TraceDiffApi {
 
     private static final int MAX_REQUEST_BYTES = 64 << 10;

@@ -84,7 +84,10 @@ final class TraceShortener {
         }
     }
 
-    /** Does not print a trace whose number of spans already says no. */
+    /**
+     * Returns whether a response fits the limit. A trace that clearly has too many spans is not
+     * serialized.
+     */
     private boolean fits(ObjectNode answer, int maxBytes) {
         return spans.size() < maxBytes / 100 && ResponseTruncator.sizeOf(answer) <= maxBytes;
     }

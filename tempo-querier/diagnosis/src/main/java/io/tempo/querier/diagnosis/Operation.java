@@ -6,7 +6,7 @@ import io.tempo.querier.facts.ListMatchingTraces;
 import java.util.function.UnaryOperator;
 
 /**
- * What a span does, without the details that vary between requests, such as "GET /users/{id}" in
+ * A span's operation, without the details that vary between requests, such as "GET /users/{id}" in
  * the service "web".
  *
  * @param service the full name of the service

@@ -60,8 +60,8 @@ public record ListMatchingTraces(
     public static final int ADJUSTED_COUNT = 5;
 
     /**
-     * What a trace must contain, within one row group, to be listed. The hashes to look for are in
-     * {@link ListMatchingTraces#wanted}.
+     * The kind of property that a trace must have, within one row group, to be listed. The hashes
+     * to look for are in {@link ListMatchingTraces#wanted}.
      */
     public enum Test {
         /**

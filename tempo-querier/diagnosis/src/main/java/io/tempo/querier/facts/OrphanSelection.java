@@ -20,7 +20,10 @@ public final class OrphanSelection {
     /** A sample of one trace in 50 is almost sure to have an operation with more orphans. */
     private static final int RARE_ORPHANS = 500;
 
-    /** Of rare operations together, since each of these traces may cost a chunk of span facts. */
+    /**
+     * The most orphans of all rare operations together, since each of their traces may cost a chunk
+     * of span facts.
+     */
     private static final int MAX_RARE_ORPHANS = 2_000;
 
     /** Bounds the memory if there are very many operations. */

@@ -48,7 +48,10 @@ public record OrphanSpans(
         return of(lists, 0);
     }
 
-    /** As {@link #of}, for some of the orphans. A small filter of their traces is made sparser. */
+    /**
+     * Works like {@link #of}, for some of the orphans. A small filter of their traces is made
+     * sparser.
+     */
     static OrphanSpans sparse(List<PackedColumns> lists) {
         return of(lists, MAX_SPARE_KEYS);
     }
@@ -198,7 +201,7 @@ public record OrphanSpans(
         };
     }
 
-    /** As {@link #narrow(FactQuery)}. */
+    /** Narrows a count of spans; see {@link #narrow(FactQuery)}. */
     public CountSpans narrow(CountSpans count) {
         return new CountSpans(
                 narrow(count.selectedTraces()),

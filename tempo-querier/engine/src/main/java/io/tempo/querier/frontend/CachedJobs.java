@@ -23,7 +23,9 @@ final class CachedJobs {
     private final ResultMerger merger;
     private final ExplainListener explanation;
 
-    /** By identity, since the hash of a job takes all its blocks. */
+    /**
+     * The cache hits, by the identity of their jobs, since hashing a job would hash all its blocks.
+     */
     private final Map<PlannedJob, CachedResult> hits =
             Collections.synchronizedMap(new IdentityHashMap<>());
 

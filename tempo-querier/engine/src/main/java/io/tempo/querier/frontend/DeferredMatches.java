@@ -106,12 +106,12 @@ final class DeferredMatches {
         return deferred.get(false);
     }
 
-    /** As {@link TopTraces#thresholdNanos}, of all matches. */
+    /** Returns the {@link TopTraces#thresholdNanos} of all matches. */
     long floorNanos() {
         return ranked.thresholdNanos();
     }
 
-    /** As {@link TopTraces#mayGainFrom(long)}; for any thread. */
+    /** Applies {@link TopTraces#mayGainFrom(long)}; may be called from any thread. */
     boolean mayGainFrom(long endNanos) {
         return ranked.mayGainFrom(endNanos);
     }
@@ -120,7 +120,7 @@ final class DeferredMatches {
         return ranked.size();
     }
 
-    /** A job for each scan whose deferred matches are among the first. */
+    /** Returns a job for each scan whose deferred matches are among the top results. */
     List<PlannedJob> reads() {
         Set<TraceId> first =
                 ranked.kept().stream()

@@ -17,23 +17,27 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Cuts a query into jobs: one for each live part or group of partitions of the span log, and one
- * for some neighbouring row groups of each block that overlaps the query's window. Small blocks, of
- * which there are many until they are compacted, share jobs: each job has its price, whatever it
- * looks at.
+ * Splits a query into jobs: one for each in-memory part or group of partitions of the span log, and
+ * one for some adjacent row groups of each block that overlaps the query's window. Small blocks, of
+ * which there are many until they are compacted, share jobs, because each job has a fixed cost.
  */
 final class JobPlanner {
 
-    /** A job of each querier at least so many times, so that they end together. */
+    /**
+     * The minimum number of jobs per querier slot, so that all slots finish at about the same time.
+     */
     private static final int JOBS_PER_SLOT = 4;
 
-    /** More row groups than a block can sensibly have; what a meta says beyond is not believed. */
+    /** An upper limit on a block's row groups. A larger count in its metadata is not trusted. */
     private static final int MAX_ROW_GROUPS = 100_000;
 
-    /** A job on less than this is small: there need not be several for each slot. */
+    /** Jobs are not made smaller than this just to give each slot several. */
     private static final long SMALL_JOB_BYTES = 1 << 20;
 
-    /** Once a plan has so many jobs, each older block gets only one, which bounds its memory. */
+    /**
+     * Once a plan has this many jobs, each older block gets only one, which bounds the plan's
+     * memory.
+     */
     private static final int MAX_CUT_JOBS = 50_000;
 
     private static final Comparator<BlockMeta> NEWEST_FIRST =
@@ -64,15 +68,15 @@ final class JobPlanner {
     /**
      * The jobs of a query, newest first.
      *
-     * @param targetBytes what a job should look at, at most
-     * @param slots how many scans can be done at a time
+     * @param targetBytes the most bytes that one job should read
+     * @param slots how many scans can run at a time
      */
     static List<PlannedJob> plan(
             List<TenantSources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
         return plan(sources, task, meta -> true, (_, _, _) -> 0, targetBytes, slots);
     }
 
-    /** Likewise, of the stored blocks only for those that are {@code scanned}. */
+    /** Plans the jobs of a query, but only for the stored blocks that pass {@code scanned}. */
     static List<PlannedJob> plan(
             List<TenantSources> sources,
             Task.OfTables<?> task,
@@ -98,7 +102,9 @@ final class JobPlanner {
         return planner.jobs;
     }
 
-    /** Row groups by the meta alone, so that planning reads no footers. */
+    /**
+     * Returns a block's row groups according to its metadata, so that planning reads no footers.
+     */
     private static int listedRowGroups(BlockMeta meta) {
         return Math.clamp(meta.totalRecords(), 1, MAX_ROW_GROUPS);
     }
@@ -120,7 +126,8 @@ final class JobPlanner {
             }
         }
         for (JobScope.Partitions partitions : sources.partitions()) {
-            // Whatever the window is: spans may come late, so nobody but a live-store knows.
+            // Always ask the live-stores, whatever the window is: spans may arrive late, so only
+            // they know.
             jobs.add(PlannedJob.of(new Job.Scan(tenant, task, partitions)));
         }
     }
@@ -150,7 +157,7 @@ final class JobPlanner {
         jobs.add(new PlannedJob(job, place, live.startNanos(), live.endNanos()));
     }
 
-    /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
+    /** Adds jobs on whole blocks. Blocks that share a job are adjacent in time. */
     private void addWhole(TenantId tenant, List<BlockMeta> blocks) {
         for (int from = 0; from < blocks.size(); ) {
             List<BlockMeta> rest = blocks.subList(from, blocks.size());
@@ -161,7 +168,10 @@ final class JobPlanner {
         }
     }
 
-    /** How many of the first blocks fit in a job. It ends before those with a known result. */
+    /**
+     * Returns how many of the first blocks fit in one job. The group ends before blocks with a
+     * cached result.
+     */
     private int groupSize(TenantId tenant, List<BlockMeta> blocks) {
         long bytes = blocks.getFirst().size();
         for (int count = 1; count < blocks.size(); count++) {

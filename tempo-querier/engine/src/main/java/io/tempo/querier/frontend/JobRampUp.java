@@ -13,7 +13,9 @@ import java.util.function.Predicate;
  */
 final class JobRampUp {
 
-    /** After this time the number first doubles without any result. */
+    /**
+     * After this time without any result, the number of running jobs doubles for the first time.
+     */
     static final Duration PATIENCE = Duration.ofMillis(100);
 
     /**
@@ -49,7 +51,7 @@ final class JobRampUp {
         return new JobRampUp(first, PATIENCE, job -> job.job().scope().isStored(), found);
     }
 
-    /** All jobs may begin at once. */
+    /** Returns a ramp-up that lets all jobs start at once. */
     static JobRampUp none() {
         return new JobRampUp(Integer.MAX_VALUE, PATIENCE, job -> true, () -> 1);
     }
@@ -62,7 +64,7 @@ final class JobRampUp {
         return patience;
     }
 
-    /** A job's result was merged. */
+    /** Records that a job's result was merged. */
     void merged(PlannedJob job) {
         double share = found.getAsDouble();
         if (share >= 1) {

@@ -39,8 +39,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Looks up the few traces that a search has found in all sources, and judges those again that have
- * several fragments, so that what is said of a trace holds for the whole trace.
+ * Completes the few traces that a search has found. It looks them up in all sources, and evaluates
+ * again those that have several fragments, so that the result describes whole traces.
  */
 final class MatchCompleter {
 
@@ -66,7 +66,8 @@ final class MatchCompleter {
     private final Optional<TracePosition> earlier;
 
     /**
-     * Also finds the fragments, however far away, that pages up to {@code earlier} may have had.
+     * Creates a completer that also finds the fragments, however distant, that pages up to {@code
+     * earlier} may have had.
      */
     MatchCompleter(QuerySession session, SearchTask task, Optional<TracePosition> earlier) {
         this.earlier = earlier;
@@ -259,7 +260,10 @@ final class MatchCompleter {
         return matches.stream().anyMatch(match -> block.hashRange().contains(match.traceId()));
     }
 
-    /** Of a trace that a wrong clock has stretched, only the ends and the query's time count. */
+    /**
+     * Returns the time ranges in which to look for fragments. For a trace that a wrong clock has
+     * stretched, only its ends and the query's range count.
+     */
     private List<Bounds> timesOf(List<TraceMatch> matches) {
         List<Bounds> ranges = new ArrayList<>();
         List<Bounds> ends = new ArrayList<>();

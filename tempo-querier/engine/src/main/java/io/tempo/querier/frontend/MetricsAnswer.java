@@ -13,7 +13,7 @@ import java.util.List;
  * @param fromInterval values of earlier intervals are not complete yet, and not to be shown
  * @param caveats what the series lack, apart from the data that {@code work} has not read
  * @param notes messages for the user that leave the result complete
- * @param work what was done for it
+ * @param work the statistics of the query's jobs
  */
 public record MetricsAnswer(
         TimeAxis axis,

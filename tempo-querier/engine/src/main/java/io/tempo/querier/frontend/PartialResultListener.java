@@ -4,7 +4,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Whoever wants to see an answer grow.
+ * Receives the partial results of a query while it runs, for streaming.
  *
  * @param <A> the answer
  */
@@ -17,7 +17,10 @@ public interface PartialResultListener<A> {
      */
     void changed(Supplier<A> soFar);
 
-    /** As {@link #changed}, for news that a client should get without the usual pause. */
+    /**
+     * Reports a change like {@link #changed}, but one that a client should get without the usual
+     * delay.
+     */
     default void changedNotably(Supplier<A> soFar) {
         changed(soFar);
     }
@@ -27,7 +30,7 @@ public interface PartialResultListener<A> {
         return true;
     }
 
-    /** The same receiver, for answers that are still to be converted. */
+    /** Adapts this listener to results that need a conversion first. */
     default <S> PartialResultListener<S> from(Function<S, A> conversion) {
         PartialResultListener<A> receiver = this;
         return new PartialResultListener<>() {
@@ -48,7 +51,7 @@ public interface PartialResultListener<A> {
         };
     }
 
-    /** For those who want the whole answer only. */
+    /** Returns a listener that ignores partial results. */
     static <A> PartialResultListener<A> unwanted() {
         return new PartialResultListener<>() {
             @Override

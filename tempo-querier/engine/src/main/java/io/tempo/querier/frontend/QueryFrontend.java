@@ -31,8 +31,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Answers queries: cuts each into jobs, lets queriers do them, and merges what they find. Calls
- * block until the answer is there. Thread-safe.
+ * Runs queries: splits each into jobs, has queriers run them, and merges their results. Calls block
+ * until the result is complete. Thread-safe.
  *
  * <p>Each call reports what its result lacks to the {@link QueryContext#caller}.
  *
@@ -49,10 +49,10 @@ public final class QueryFrontend {
     private final SharedJoinCache joins;
 
     /**
-     * Where the spans are.
+     * The stores that a query-frontend reads: recent data, blocks and indexes.
      *
-     * @param compactedBlocksReadable how long after its compaction a block is still looked into for
-     *     traces by id: until then a list of blocks may not have its replacement yet
+     * @param compactedBlocksReadable how long after its compaction a block is still searched for
+     *     traces by ID, since a block list may lack its replacement until then
      */
     public record Stores(
             RecentSource recent,
@@ -60,7 +60,10 @@ public final class QueryFrontend {
             IndexStore indexes,
             Duration compactedBlocksReadable) {}
 
-    /** A frontend whose jobs go to a queue, with the memory of all queries of the process. */
+    /**
+     * Creates a frontend that sends its jobs to a queue, and whose queries share the process's
+     * query memory.
+     */
     public QueryFrontend(
             Stores stores,
             ResultCache cache,
@@ -89,7 +92,7 @@ public final class QueryFrontend {
                         clock);
     }
 
-    /** The traces that match, in the order of the search. */
+    /** Runs a search, and returns the matching traces in its order. */
     public SearchAnswer search(
             QueryContext query, SearchTask task, PartialResultListener<SearchAnswer> partial)
             throws InterruptedException {
@@ -98,7 +101,7 @@ public final class QueryFrontend {
                 session -> new SearchRun(session, task, SearchPage.FIRST, partial).run(false));
     }
 
-    /** Likewise, one page of them, and where the next one begins. */
+    /** Runs a search for one page of results, and returns where the next page begins. */
     public SearchAnswer search(
             QueryContext query,
             SearchTask task,
@@ -114,7 +117,7 @@ public final class QueryFrontend {
         return answer(query, session -> answering.answer(new Subqueries(session, traces, joins)));
     }
 
-    /** The series of a metrics query. */
+    /** Runs a metrics query, and returns its series. */
     public MetricsAnswer metrics(
             QueryContext query,
             SeriesTask task,
@@ -130,13 +133,16 @@ public final class QueryFrontend {
     }
 
     /**
-     * What is found of tags so far.
+     * The tags that a query has found so far, with its statistics.
      *
-     * @param <C> what collects it
+     * @param <C> the type of the collector
      */
     public record TagAnswer<C>(C found, QueryWorkStats work) {}
 
-    /** Keys of attributes. They are limited if too many blocks would have to be scanned. */
+    /**
+     * Finds the names of attributes. The result is limited if too many blocks would have to be
+     * scanned.
+     */
     public TagAnswer<TagNames> tagNames(
             QueryContext query,
             TagNamesTask task,
@@ -149,7 +155,9 @@ public final class QueryFrontend {
                                 session, TagMerger.of(task), ReadPlanner.DEFAULT, partial));
     }
 
-    /** Values of a tag. They are limited if too many blocks would have to be scanned. */
+    /**
+     * Finds the values of a tag. The result is limited if too many blocks would have to be scanned.
+     */
     public TagAnswer<TagValues> tagValues(
             QueryContext query,
             TagValuesTask task,
@@ -169,9 +177,9 @@ public final class QueryFrontend {
     }
 
     /**
-     * The spans that match of a trace, from all sources that hold fragments of it. Unless its limit
-     * is at most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest
-     * pages}.
+     * Looks up a trace in all sources that have fragments of it, and returns its spans that match a
+     * filter. Unless its limit is at most {@link #maxWholeTraceBytes}, a large trace comes in
+     * {@linkplain TraceAnswer#rest pages}.
      */
     public TraceAnswer findTrace(QueryContext query, TraceByIdQuery trace, SpanFilter filter)
             throws InterruptedException {
@@ -187,13 +195,13 @@ public final class QueryFrontend {
         return answer(query, session -> traces.copy(session, trace));
     }
 
-    /** Several whole traces, as {@link TraceLookup#findAll}. */
+    /** Looks up several whole traces; see {@link TraceLookup#findAll}. */
     public Optional<List<TracesData>> findTraces(
             QueryContext query, TraceIds ids, long maxTraceBytes) throws InterruptedException {
         return answer(query, session -> traces.findAll(session, ids, maxTraceBytes));
     }
 
-    /** The outline of a trace, as {@link TraceLookup#outline}. */
+    /** Looks up the outline of a trace; see {@link TraceLookup#outline}. */
     public TraceLookup.Outlined outline(
             QueryContext query, TraceByIdQuery trace, SpanFilter filter, int maxSpans)
             throws InterruptedException {
@@ -210,7 +218,7 @@ public final class QueryFrontend {
         return TraceLookup.maxWholeBytes(maxAnswerBytes());
     }
 
-    /** The memory for all answers, for those that are made without a query. */
+    /** Returns the memory account of all results, for responses that are built without a query. */
     public MemoryAccount answerBudget() {
         return services.memory().answers();
     }

@@ -41,8 +41,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Hands the jobs of one query to queriers, and their results to the thread that waits for the
- * answer.
+ * Dispatches the jobs of one query to queriers, and passes their results to the query's thread.
  *
  * <p><b>A job runs</b> in the order of the plan, unless a later one prefers the querier that has
  * room. All of these must hold:
@@ -59,7 +58,8 @@ import java.util.stream.IntStream;
  * <ul>
  *   <li>its querier found data unreadable: on another querier, up to {@link Plan#attempts} times in
  *       all;
- *   <li>its querier was lost: likewise, but only losses count, since the last one fails the query;
+ *   <li>its querier was lost: it is retried too, but only losses count, since the last one fails
+ *       the query;
  *   <li>its querier returned it, or its result was larger than the room for it: any number of
  *       times;
  *   <li>it is too large for the partitions that share it: as several smaller jobs.
@@ -77,7 +77,10 @@ final class QueryRun implements JobQueue.Source {
 
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
+    /**
+     * Progress is reported this often even without results: users see it, and proxies keep the
+     * connection open.
+     */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -96,7 +99,10 @@ final class QueryRun implements JobQueue.Source {
     private final SortedMap<Position, Attempt> again = new TreeMap<>();
     private final SortedSet<String> unreadable = new TreeSet<>();
 
-    /** Null once the run is over: late jobs must not keep recent data or the answer in memory. */
+    /**
+     * The plan; null once the run is over, so that late jobs do not keep recent data or the result
+     * in memory.
+     */
     private volatile Plan plan;
 
     private volatile boolean stopped;
@@ -118,9 +124,9 @@ final class QueryRun implements JobQueue.Source {
     private JobWorkStats work = JobWorkStats.NONE;
 
     /**
-     * What to do.
+     * The jobs of a run, and how they are run and merged.
      *
-     * @param jobs in the order in which to hand them out
+     * @param jobs the jobs, in the order in which they are dispatched
      * @param finished the result of a job that needs no querier
      * @param concurrency jobs at a time
      * @param attempts how often a job is tried that finds data unreadable or loses its querier
@@ -134,15 +140,15 @@ final class QueryRun implements JobQueue.Source {
             int attempts,
             Predicate<UUID> incomplete) {}
 
-    /** How far a run is. */
+    /** The progress of a run. */
     record Progress(int jobs, int completedJobs, JobWorkStats work) {}
 
-    /** A run that has not begun. */
+    /** Creates a run without starting it. */
     QueryRun(Plan plan, JobQueue queue, QueryContext query, QueryAccount account) {
         this(plan, queue, query, query.explanation(), account);
     }
 
-    /** A run whose jobs are reported to another explanation than the query's. */
+    /** Creates a run whose jobs are reported to another listener than the query's. */
     QueryRun(
             Plan plan,
             JobQueue queue,
@@ -242,7 +248,7 @@ final class QueryRun implements JobQueue.Source {
         return true;
     }
 
-    /** One go at a job. */
+    /** One attempt to run a job. */
     private final class Attempt implements JobQueue.Assignment, JobControl {
         private final Position position;
         private final PlannedJob job;
@@ -291,7 +297,9 @@ final class QueryRun implements JobQueue.Source {
             end(() -> accept(result, bytes));
         }
 
-        /** Never waits for memory, because earlier jobs may need this querier. */
+        /**
+         * Accepts a result. It never waits for memory, because earlier jobs may need this querier.
+         */
         private void accept(JobResult result, long bytes) {
             largestResultBytes = Math.max(largestResultBytes, bytes);
             Set<UUID> gone = new HashSet<>(result.work().gone());
@@ -340,7 +348,7 @@ final class QueryRun implements JobQueue.Source {
             end(() -> repeat(number, "the querier returned the job"));
         }
 
-        /** Takes the outcome, unless the run has stopped. */
+        /** Records the attempt's outcome, unless the run has stopped. */
         private void end(Runnable outcome) {
             synchronized (QueryRun.this) {
                 if (!stopped) {
@@ -426,10 +434,10 @@ final class QueryRun implements JobQueue.Source {
     // ---- merging ----
 
     /**
-     * Takes results until all jobs are done.
+     * Merges results until all jobs are done.
      *
      * @param merge passes a result to the plan's merger
-     * @param progressed called after each result, and now and then while there is none
+     * @param progressed called after each result, and periodically while there is none
      * @throws CancellationException if nobody waits for the answer any more
      * @throws QueryTimeoutException if the query's time is over
      * @throws MemoryRefusedException if the query was ended for lack of memory
@@ -542,12 +550,12 @@ final class QueryRun implements JobQueue.Source {
                 .orElse(Long.MIN_VALUE);
     }
 
-    /** What has been merged so far; jobs of it were completed. */
+    /** Returns the progress; only merged jobs count as completed. */
     synchronized Progress progress() {
         return new Progress(jobs, completed, work.withUnreadable(List.copyOf(unreadable)));
     }
 
-    /** How many times a job was done again. */
+    /** Returns the number of retried jobs. */
     synchronized int retried() {
         return retried;
     }
@@ -564,8 +572,8 @@ final class QueryRun implements JobQueue.Source {
     }
 
     /**
-     * The view of recent data is let go after this, so no job may look at it any more. A read of a
-     * stored block may hang for minutes: such jobs end when they do, and nobody takes their result.
+     * Waits for the jobs on the view of recent data, which is released afterwards. Jobs on stored
+     * blocks are not awaited, since a read may hang for minutes; their results are discarded.
      */
     private synchronized void awaitJobsOnView() {
         boolean interrupted = false;

@@ -49,13 +49,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * One query being answered: the data as it was when the query began, its place in the queue, and
- * the memory that its answer takes, which is given back when the client has the answer. For one
- * thread.
+ * The state of one running query: its snapshot of the data, its place in the queue, and the memory
+ * of its result, which is released once the client has the response. Only the query's thread may
+ * use it.
  */
 public final class QuerySession implements AutoCloseable {
 
-    /** How often a query begins, at most, because blocks were deleted before it had read them. */
+    /**
+     * The most attempts of a query, which restarts if blocks are deleted before it has read them.
+     */
     private static final int MOST_BEGINNINGS = 5;
 
     private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWorkStats.NONE);
@@ -85,7 +87,7 @@ public final class QuerySession implements AutoCloseable {
     private List<SourceSlice> slices;
     private final ClassToInstanceMap<Object> pluginState = MutableClassToInstanceMap.create();
 
-    /** What all queries of a frontend share. */
+    /** The services that all queries of a frontend share. */
     record Services(
             SourceOpener opener,
             IndexStore indexes,
@@ -113,20 +115,19 @@ public final class QuerySession implements AutoCloseable {
         }
         query.explanation().opened(sources);
         openedNanos = System.nanoTime();
-        // Both describe the previous sources.
+        // The cached slices and the plugins' state describe the previous sources.
         slices = null;
         pluginState.clear();
     }
 
-    /** Finds an answer in the data as it was at one moment. */
+    /** Computes a query's result from one snapshot of the data. */
     @FunctionalInterface
     interface Answering<T> {
         T answer(QuerySession session) throws InterruptedException;
     }
 
     /**
-     * Answers the query. If blocks are deleted before they are read, all is found anew in what
-     * there is then.
+     * Runs a query. If blocks are deleted before they are read, it restarts with a new snapshot.
      *
      * @throws QueueFullException if the tenant has too many queries already
      */
@@ -164,7 +165,7 @@ public final class QuerySession implements AutoCloseable {
         beginnings++;
     }
 
-    /** Whether the answer has to do without a block that lacks objects. */
+    /** Returns whether the result must leave out a block that lacks objects. */
     private boolean isIncomplete(UUID block) {
         return beginnings == MOST_BEGINNINGS
                 || notDeleted.contains(block)
@@ -217,12 +218,12 @@ public final class QuerySession implements AutoCloseable {
         return services.config;
     }
 
-    /** The stored blocks of all its tenants. */
+    /** Returns the stored blocks of all the query's tenants. */
     List<BlockMeta> blocks() {
         return sources.stream().flatMap(each -> each.blocks().stream()).toList();
     }
 
-    /** The recent data of all its tenants. */
+    /** Returns the recent data of all the query's tenants. */
     List<RecentPart> recent() {
         return sources.stream().flatMap(each -> each.recent().stream()).toList();
     }
@@ -239,12 +240,15 @@ public final class QuerySession implements AutoCloseable {
         return indexJobs;
     }
 
-    /** The stored blocks in the window of a task, without what indexes exclude. */
+    /** Selects the stored blocks in a task's window that the indexes do not rule out. */
     BlockSelection select(Task.OfTables<?> task) throws InterruptedException {
         return selector().select(blocks(), task);
     }
 
-    /** The jobs that indexes have left, in the order that they have without indexes. */
+    /**
+     * Plans the jobs that the indexes have not ruled out, in the order that they would have without
+     * indexes.
+     */
     List<PlannedJob> jobs(Task.OfTables<?> task, BlockSelection selection) {
         query.explanation().indexed(selection.use());
         return JobPlanner.plan(
@@ -259,7 +263,9 @@ public final class QuerySession implements AutoCloseable {
                 .toList();
     }
 
-    /** Jobs on recent data, for traces of which spans have arrived since a moment. */
+    /**
+     * Plans jobs on recent data, for the traces that have received spans since the task's moment.
+     */
     List<PlannedJob> arrivals(SearchTask task) {
         List<PlannedJob> jobs = new ArrayList<>();
         for (TenantSources each : sources) {
@@ -274,7 +280,7 @@ public final class QuerySession implements AutoCloseable {
         return jobs;
     }
 
-    /** The same jobs by the true times of their data, newest first. */
+    /** Returns the {@link #jobs} sorted by the actual times of their data, newest first. */
     List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection) {
         return jobs(task, selection).stream()
                 .map(selection::withTrueEnd)
@@ -315,7 +321,7 @@ public final class QuerySession implements AutoCloseable {
     /**
      * Runs jobs, or takes their results from the cache, until all are merged.
      *
-     * @param concurrency jobs at a time
+     * @param concurrency how many jobs may run at a time
      * @param progressed as for {@link QueryRun#await}
      */
     private void run(
@@ -399,7 +405,7 @@ public final class QuerySession implements AutoCloseable {
                     },
                     () -> progressed.accept(run));
         } finally {
-            // What it has merged may be large: only numbers are kept.
+            // The run's merged results may be large, so keep only its counts.
             ended = plus(ended, run.progress());
             retried += run.retried();
             running = null;
@@ -420,7 +426,7 @@ public final class QuerySession implements AutoCloseable {
         ended = plus(ended, new QueryRun.Progress(0, 0, JobWorkStats.NONE.ranAgain(reason)));
     }
 
-    /** Notes something that the answer is without. */
+    /** Records that some data is missing from the result. */
     void lacks(String what) {
         missing.add(what);
     }
@@ -428,14 +434,14 @@ public final class QuerySession implements AutoCloseable {
     /**
      * Marks the result as limited, because the query has reached a limit of the server.
      *
-     * @param jobs planned but not run; they count as not completed
+     * @param jobs the jobs that were planned but not run; they count as not completed
      */
     void leftOut(int jobs, String reason) {
         ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWorkStats.NONE));
         overBudget.add(reason);
     }
 
-    /** Notes what the result lacks for another reason than data that was not read. */
+    /** Records caveats that have another reason than unreadable data. */
     void note(Caveats caveats) {
         noted = noted.plus(caveats);
     }
@@ -451,19 +457,19 @@ public final class QuerySession implements AutoCloseable {
     }
 
     /**
-     * Says how much memory the answer takes by now.
+     * Reserves memory for the result's current size.
      *
-     * @throws AnswerTooLargeException if no answer may take so much
-     * @throws MemoryRefusedException if the answers of other queries take the rest
+     * @throws AnswerTooLargeException if the size exceeds the limit of one result
+     * @throws MemoryRefusedException if the results of other queries use the remaining memory
      */
     void hold(long bytes) {
         hold(bytes, maxBytes());
     }
 
     /**
-     * Likewise.
+     * Reserves memory for the result's current size, with a custom limit.
      *
-     * @param most what this answer may take instead of {@link #maxBytes}
+     * @param most the limit that applies instead of {@link #maxBytes}
      */
     void hold(long bytes, long most) {
         if (bytes <= held) {
@@ -488,7 +494,7 @@ public final class QuerySession implements AutoCloseable {
         return services.memory.maxSoleAnswerBytes() - services.memory.maxAnswerBytes();
     }
 
-    /** Says how much memory the lists of traces in the query's jobs take. */
+    /** Reserves memory for the lists of traces in the query's jobs. */
     void holdPlan(long bytes) {
         if (!planMemory.awaitAnswer(bytes, query::check)) {
             throw MemoryRefusedException.overloaded(
@@ -506,7 +512,7 @@ public final class QuerySession implements AutoCloseable {
         return mergedJobs;
     }
 
-    /** What was done so far. */
+    /** Returns the query's statistics so far. */
     QueryWorkStats work() {
         QueryRun.Progress all = running == null ? ended : plus(ended, running.progress());
         TreeSet<String> unreadable = new TreeSet<>(missing);
@@ -514,7 +520,8 @@ public final class QuerySession implements AutoCloseable {
         unreadable.addAll(all.work().unreadable());
         Caveats caveats = new Caveats(List.copyOf(unreadable), List.copyOf(overBudget), List.of());
         return new QueryWorkStats(
-                // In Tempo's searches and tag lists, an unfinished job is the only sign of that.
+                // In Tempo's searches and tag lists, an unfinished job is the only sign of a
+                // partial result.
                 Math.max(all.jobs(), all.completedJobs() + (caveats.equals(Caveats.NONE) ? 0 : 1)),
                 all.completedJobs(),
                 sources.stream().mapToInt(s -> s.blocks().size()).sum(),
@@ -526,7 +533,10 @@ public final class QuerySession implements AutoCloseable {
                 caveats);
     }
 
-    /** In one form or another the answer is in memory until the client has it. */
+    /**
+     * Releases the result's memory once the client has the response, since it is held in some form
+     * until then.
+     */
     private void releaseAnswer() {
         // Only the reservation outlives the session.
         MemoryReservation memory = answerMemory;

@@ -25,9 +25,9 @@ final class ResultBuffer {
     private int firstPending;
 
     /**
-     * Where a job stands in the order of merging.
+     * A job's position in the merge order.
      *
-     * @param index in the plan, of the job or of the one that it was split from
+     * @param index the index in the plan of the job, or of the job that it was split from
      * @param following how many pieces of that job come after it
      */
     record Position(int index, int following) implements Comparable<Position> {
@@ -39,7 +39,7 @@ final class ResultBuffer {
         }
     }
 
-    /** A result. Whoever takes it closes its reservation. */
+    /** A buffered result. The caller that takes it closes its reservation. */
     record Entry(
             Position position,
             PlannedJob job,
@@ -55,7 +55,7 @@ final class ResultBuffer {
         entries.add(entry);
     }
 
-    /** A job of the plan will have no result. */
+    /** Records that a job of the plan will have no result. */
     void skip(int index) {
         pending[index] = 0;
     }

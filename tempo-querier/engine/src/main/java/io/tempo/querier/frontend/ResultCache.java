@@ -42,12 +42,15 @@ import java.util.UUID;
  */
 public final class ResultCache {
 
-    /** Of a key, an entry and the cache's node, without the answer, the query and the blocks. */
+    /**
+     * The overhead of a key, an entry and the cache's node, without the result, the query and the
+     * blocks.
+     */
     private static final int ENTRY_BYTES = 500;
 
     private static final int BLOCK_BYTES = 72;
 
-    /** A result that takes more than this part of the cache is not kept. */
+    /** A result that takes more than 1/n of the cache is not cached. */
     private static final int MAX_ENTRY_PART = 8;
 
     private final BlockList blocks;
@@ -55,11 +58,11 @@ public final class ResultCache {
     private final Cache<Key, Entry> entries;
     private volatile long maxBytes;
 
-    /** A query, and where a job's data begins. */
+    /** A cache key: the query, and where a job's data begins. */
     private record Key(TenantId tenant, TaskKey query, BlockIdentity block, int rowGroup) {}
 
     /**
-     * The data of a job.
+     * The blocks and row groups that a job has read.
      *
      * @param toRowGroup the one after the last; 0 for several blocks, which are read whole
      */
@@ -142,8 +145,8 @@ public final class ResultCache {
     }
 
     /**
-     * How many of some blocks, from the first on, a known result covers; 0 if there is none. They
-     * should share a job again, however the planner would group them now.
+     * Returns how many of the first of some blocks one cached result covers; 0 if there is none.
+     * These should share a job again, however the planner would group them now.
      */
     int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates) {
         Key key = new Key(tenant, task.key(), candidates.getFirst().identity(), 0);
@@ -168,7 +171,7 @@ public final class ResultCache {
     /** The sum of the results of one task on several blocks. */
     public record Sum(List<BlockIdentity> blocks, CachedResult result) {}
 
-    /** A sum that has only blocks of a set, if one is known. */
+    /** Returns a cached sum whose blocks are all in a set, if there is one. */
     public Optional<Sum> sumAmong(TenantId tenant, TaskKey query, Set<BlockIdentity> wanted) {
         Optional<Sum> found =
                 wanted.stream()
@@ -223,7 +226,7 @@ public final class ResultCache {
         return TaskKey.of(query, traces.hash());
     }
 
-    /** Empty if results of the job's task are not cached. */
+    /** Returns the cache key of a job's task; empty if its results are not cached. */
     private static Optional<TaskKey> taskKeyOf(Job job) {
         return switch (job) {
             case Job.Scan scan ->
@@ -244,7 +247,10 @@ public final class ResultCache {
                 && blocks.isCurrent(job.tenant());
     }
 
-    /** A local block shares its results with a stored copy of the same identity. */
+    /**
+     * Returns whether a scope has only blocks. A local block shares its results with a stored copy
+     * of the same identity.
+     */
     private static boolean isOfBlocks(JobScope scope) {
         return switch (scope) {
             case JobScope.Shares all ->

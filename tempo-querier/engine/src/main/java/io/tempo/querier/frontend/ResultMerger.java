@@ -45,7 +45,7 @@ public interface ResultMerger {
         return 0;
     }
 
-    /** How many of the jobs may begin before results show that more are needed. */
+    /** Returns the policy for how many jobs may start before results show that more are needed. */
     default JobRampUp rampUp(List<PlannedJob> jobs) {
         return JobRampUp.none();
     }

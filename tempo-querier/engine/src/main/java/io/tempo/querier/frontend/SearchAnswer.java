@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The traces that match, in the order of the search.
+ * The result of a search: the matching traces, in the search's order.
  *
- * @param work what was done for it
+ * @param work the statistics of the query's jobs
  * @param moment for {@link io.tempo.querier.job.SearchTask#since}, to find what arrives later; 0 if
  *     that is not known
  * @param next the page after this one; empty if it is the last, or is not complete yet

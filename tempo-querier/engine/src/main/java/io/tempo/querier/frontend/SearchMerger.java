@@ -23,7 +23,7 @@ import java.util.Set;
  */
 final class SearchMerger implements ResultMerger {
 
-    /** Jobs on stored data that a search for the newest traces begins with. */
+    /** The number of jobs on stored data with which a search for the newest traces begins. */
     private static final int NEWEST_JOBS = 2;
 
     private final SearchTask task;
@@ -71,13 +71,14 @@ final class SearchMerger implements ResultMerger {
         return deferred.floorNanos();
     }
 
-    /** The jobs on the newest data often have enough traces. */
+    /** Starts with few jobs, since those on the newest data often find enough traces. */
     @Override
     public JobRampUp rampUp(List<PlannedJob> jobs) {
 
         int ofAnyTime =
                 (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
-        // Blocks that earlier pages have covered find nothing, and say nothing of the others.
+        // Skip the blocks that earlier pages have covered: they find nothing, and say nothing about
+        // the others.
         long until =
                 task.after()
                         .filter(_ -> task.order() == TraceOrder.NEWEST)
@@ -91,7 +92,7 @@ final class SearchMerger implements ResultMerger {
                                 DeferredMatches.isAllowedIn(job)
                                         && job.source().equals(timed.getFirst().source()))
                         .count();
-        // A word or a pattern is mostly rare, and takes long to scan for.
+        // A word or a pattern is usually rare, and takes long to scan for.
         boolean seeksText = LiteralSearch.of(task.fragmentFilters()).isPresent();
         return new JobRampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
@@ -100,7 +101,9 @@ final class SearchMerger implements ResultMerger {
                 () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
     }
 
-    /** After the scans, reads those of the {@link DeferredMatches} that come first. */
+    /**
+     * Reads the {@link DeferredMatches} that are among the top results, once the scans are done.
+     */
     void readDeferred(QuerySession session) throws InterruptedException {
         session.runInOrder(
                 deferred.reads(), (_, result) -> task.answerOf(result).traces().forEach(top::add));
@@ -116,11 +119,13 @@ final class SearchMerger implements ResultMerger {
         return ofLiveStores.contains(trace);
     }
 
-    /** Jobs that join traces, without those that the scans so far have ruled out. */
+    /**
+     * Returns the jobs that join traces, without the traces that the scans so far have ruled out.
+     */
     List<PlannedJob> narrow(List<PlannedJob> joins) {
         List<PlannedJob> left =
                 joins.stream().flatMap(join -> failing.narrow(join).stream()).toList();
-        // Later joins are of other fragments.
+        // Later joins cover other fragments, so these results no longer apply.
         failing.clear();
         return left;
     }

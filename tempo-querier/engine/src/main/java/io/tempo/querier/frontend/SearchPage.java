@@ -34,13 +34,13 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
     /** The limit on entries without a rank keeps a page token under 3 kB, which fits a URL. */
     public static final int MAX_SHOWN = 240;
 
-    /** A rank doubles the size of an entry. */
+    /** The most shown traces that can have a rank, which doubles the size of an entry. */
     private static final int MAX_RANKED = MAX_SHOWN / 2;
 
     /**
      * A trace that must not be shown again.
      *
-     * @param hash of its id
+     * @param hash the hash of the trace's ID
      * @param lowestRank no merge makes it rank lower; unsigned
      */
     public record Shown(long hash, long lowestRank) {}

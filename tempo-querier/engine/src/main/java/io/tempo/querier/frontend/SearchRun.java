@@ -67,7 +67,8 @@ final class SearchRun {
     private volatile long floorNanos;
 
     /**
-     * The answer, and those of the traces that the page lists as shown that come before its end.
+     * The result so far, including the traces that earlier pages have shown and that sort before
+     * its end.
      */
     private final TopTraces answer;
 
@@ -124,7 +125,7 @@ final class SearchRun {
                             .flatMap(filter -> IndexPredicates.ofExactWord(filter).stream())
                             .findFirst();
             if (exact.isPresent()) {
-                // A word may be a part of any value, but an id is mostly a whole one.
+                // A word may be a part of any value, but an ID is usually a whole value.
                 List<PlannedJob> local = inLocalBlocks(task, exact.get(), scans);
                 runJobs(
                         Stream.concat(local.stream(), inStoredBlocks(task, exact.get())).toList(),
@@ -147,7 +148,8 @@ final class SearchRun {
             List<PlannedJob> joins = split.findMore(Ints.saturatedCast(step), merger::needs);
             Map<Boolean, List<PlannedJob>> ready = split.byKnown(scans);
             runJobs(ready.get(true).stream().flatMap(split::without).toList(), merger, streamed);
-            // Afterwards, since most split traces then rank too low, or are known not to match.
+            // Join after the scans, since most split traces then rank too low, or are known not to
+            // match.
             runJobs(merger.narrow(joins), merger, streamed);
             scans = ready.get(false);
             split.release(scans);
@@ -189,7 +191,10 @@ final class SearchRun {
                 .toList();
     }
 
-    /** Further jobs, on the first stripes of stored blocks whose value index has a value. */
+    /**
+     * Returns further jobs, on the first stripes of stored blocks whose value index contains a
+     * value.
+     */
     private Stream<PlannedJob> inStoredBlocks(SearchTask task, IndexPredicate value)
             throws InterruptedException {
         BlockSelection selection = session.selector().all(session.blocks(), task);
@@ -221,8 +226,7 @@ final class SearchRun {
     }
 
     /**
-     * Adds traces to the answer, unless a look at all their fragments shows that they do not belong
-     * there.
+     * Adds traces to the result, unless their other fragments show that they do not belong there.
      */
     private void add(List<TopTraces.Kept> found, SearchMerger merger) throws InterruptedException {
         List<TopTraces.Kept> fresh =

@@ -57,7 +57,7 @@ final class SeriesMerger implements ResultMerger {
     private SeriesTask task;
     private PartialSeries all;
 
-    /** What the series of earlier slices of the groups take. */
+    /** The memory of the series from earlier slices of the groups. */
     private long keptBytes;
 
     private Optional<WeightedScans> sample = Optional.empty();

@@ -20,9 +20,9 @@ import java.util.function.BiConsumer;
 import java.util.function.LongToIntFunction;
 
 /**
- * Gives the index jobs of a query to queriers. The query's own thread runs the jobs that no querier
- * can run: jobs on local blocks, jobs whose result does not fit in a message, and all jobs while no
- * querier is connected.
+ * Dispatches the index jobs of a query to queriers. The query's own thread runs the jobs that no
+ * querier can run: jobs on local blocks, jobs whose result does not fit in a message, and all jobs
+ * while no querier is connected.
  */
 final class SessionIndexJobs implements IndexJobs, AutoCloseable {
 

@@ -19,7 +19,7 @@ import java.util.function.BiConsumer;
 record SessionSplitContext(QuerySession session, List<TenantSources> searched)
         implements SplitContext {
 
-    /** For split traces in all sources of the session. */
+    /** Creates a context that covers all sources of the session. */
     SessionSplitContext(QuerySession session) {
         this(session, session.sources());
     }

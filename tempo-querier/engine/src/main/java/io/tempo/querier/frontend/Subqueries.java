@@ -41,7 +41,7 @@ public final class Subqueries {
     private final TraceLookup lookup;
     private final SharedJoinCache joins;
 
-    /** Makes an answer. It is called again if a block is deleted meanwhile. */
+    /** Computes a report. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
     public interface Answering<T> {
         T answer(Subqueries queries) throws InterruptedException;
@@ -80,7 +80,7 @@ public final class Subqueries {
     }
 
     /**
-     * Says how much memory the diagnosis holds by now.
+     * Reserves memory for the report's current size.
      *
      * @throws io.tempo.core.search.AnswerTooLargeException if no answer may take so much
      */
@@ -88,9 +88,7 @@ public final class Subqueries {
         session.hold(bytes);
     }
 
-    /**
-     * Says how much memory the diagnosis's joins of split traces take; up to {@link #maxJoinBytes}.
-     */
+    /** Reserves memory for the report's joins of split traces, up to {@link #maxJoinBytes}. */
     public void holdJoins(long bytes) {
         session.holdPlan(bytes);
     }
@@ -158,7 +156,7 @@ public final class Subqueries {
                 .traces();
     }
 
-    /** A trace; of one that exceeds the limit of the query, the oldest spans. */
+    /** Looks up a trace. If it exceeds the query's limit, only its oldest spans are returned. */
     public TracesData trace(TraceByIdQuery query) throws InterruptedException {
         return lookup.find(session, query, SpanFilter.ALL).trace();
     }
@@ -173,7 +171,7 @@ public final class Subqueries {
         return TraceLookup.maxWholeBytes(maxAnswerBytes());
     }
 
-    /** What the queries so far could not read. */
+    /** Returns messages about the data that the queries so far could not read. */
     public List<String> unreadable() {
         return session.work().caveats().missing();
     }

@@ -7,12 +7,13 @@ import io.tempo.querier.frontend.context.QueryWorkStats;
 import java.util.Optional;
 
 /**
- * A trace put together from all its fragments, or a page of a large one.
+ * The result of a trace lookup: a trace that was assembled from all its fragments, or a page of a
+ * large one.
  *
  * @param trace no resource spans if there is no such trace
  * @param tooLarge whether spans were left out because the trace exceeds the limit
  * @param isFiltered whether spans were left out because they were not wanted
- * @param work what was done for it
+ * @param work the statistics of the query's jobs
  * @param rest the question for the next page; empty if this is the last
  */
 public record TraceAnswer(

@@ -5,7 +5,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
 
 /**
- * A question for one trace.
+ * The parameters of a lookup of one trace by its ID.
  *
  * @param startNanos only blocks that end at or after this are looked into; recent data always is
  * @param endNanos only blocks that start at or before this are looked into
@@ -22,17 +22,17 @@ public record TraceByIdQuery(
         Span begin,
         boolean usesIndex) {
 
-    /** A question for the first page. */
+    /** Creates a lookup of the trace's first page. */
     public TraceByIdQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
         this(id, where, startNanos, endNanos, maxBytes, TraceCombiner.BEGINNING, true);
     }
 
-    /** The same, with or without the use of indexes. */
+    /** Returns a copy that does or does not use indexes. */
     public TraceByIdQuery withIndex(boolean uses) {
         return new TraceByIdQuery(id, where, startNanos, endNanos, maxBytes, begin, uses);
     }
 
-    /** The same with another limit. */
+    /** Returns a copy with another size limit. */
     public TraceByIdQuery withMaxBytes(long bytes) {
         return new TraceByIdQuery(id, where, startNanos, endNanos, bytes, begin, usesIndex);
     }
@@ -43,7 +43,7 @@ public record TraceByIdQuery(
         return new TraceByIdQuery(id, where, startNanos, endNanos, left, next, usesIndex);
     }
 
-    /** Which data is looked at. */
+    /** The kinds of data in which to look for the trace. */
     public enum Where {
         /** Recent data, blocks, and pins of any time. */
         WITH_PINS,

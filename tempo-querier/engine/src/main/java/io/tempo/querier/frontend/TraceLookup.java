@@ -50,7 +50,7 @@ import java.util.function.LongConsumer;
 /** Finds the fragments of traces wherever they lie, and puts them together. Thread-safe. */
 public final class TraceLookup {
 
-    /** Less is not worth a job. */
+    /** The smallest result size that is worth a job. */
     private static final long MIN_ANSWER_BYTES = 256 << 10;
 
     private final JobQueue queue;
@@ -102,7 +102,7 @@ public final class TraceLookup {
                 rest);
     }
 
-    /** A whole trace as it is stored; empty if it does not fit into one answer. */
+    /** Returns a whole trace as it is stored; empty if it does not fit into one result. */
     Optional<TracesData> copy(QuerySession session, TraceByIdQuery query)
             throws InterruptedException {
         long wholeBytes = maxWholeBytes(session.maxBytes());
@@ -227,13 +227,13 @@ public final class TraceLookup {
         return memoryBytes / Answer.Spans.memoryBytes(1);
     }
 
-    /** Where the query says that the trace may be. */
+    /** Returns the groups of sources in which the query allows the trace to be. */
     private List<TraceLookupShard> shards(QuerySession session, TraceByIdQuery query)
             throws InterruptedException {
         return shards(session, query, List.of(query.id()));
     }
 
-    /** The same for other traces than the query's own. */
+    /** Returns the groups of sources for other traces than the query's own. */
     private List<TraceLookupShard> shards(
             QuerySession session, TraceByIdQuery query, List<TraceId> ids)
             throws InterruptedException {
@@ -261,7 +261,7 @@ public final class TraceLookup {
      */
     public record Outlined(TraceOutline outline, boolean isCut) {}
 
-    /** A source, and the position in a trace at which to go on reading there. */
+    /** A source, and the position in the trace at which to continue reading it. */
     private record Rest<P>(TraceLookupShard shard, P begin) {}
 
     private static <P> List<PlannedJob> jobs(
@@ -272,7 +272,7 @@ public final class TraceLookup {
     /** The oldest spans that match of a trace, without their attributes. */
     Outlined outline(QuerySession session, TraceByIdQuery query, SpanFilter filter, int maxSpans)
             throws InterruptedException {
-        // It cannot be asked for in parts, so it may take more than other answers.
+        // The result cannot be requested in pages, so it may take more memory than other results.
         long maxBytes = session.maxBytes() * 3 / 2;
         TraceOutline outline = new TraceOutline();
         readPins(
@@ -380,7 +380,7 @@ public final class TraceLookup {
         return Math.max(1, Math.min(jobs, queue.slots()));
     }
 
-    /** A block on the local disk is a block, too. */
+    /** Returns the recent parts that are local blocks, which also count as blocks. */
     private static List<RecentPart> localBlocks(TenantSources sources) {
         return sources.recent().stream().filter(BlockPart.class::isInstance).toList();
     }

@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import com.google.common.collect.Lists;
 
 /**
- * Sources that one job asks for traces.
+ * A group of sources in which one job looks up traces.
  *
- * @param name as reports name them
+ * @param name the group's name in reports
  */
 record TraceLookupShard(TenantId tenant, JobScope.Whole scope, String name) {
 
@@ -72,7 +72,10 @@ record TraceLookupShard(TenantId tenant, JobScope.Whole scope, String name) {
                         .toList());
     }
 
-    /** Those that are, or are going to be, a block. Partitions may have spans of any time. */
+    /**
+     * Returns the sources that are, or will become, a given block. Partitions may have spans of any
+     * time.
+     */
     Stream<SourceSlice> placesOf(UUID block) {
         return switch (scope) {
             case JobScope.Partitions partitions ->

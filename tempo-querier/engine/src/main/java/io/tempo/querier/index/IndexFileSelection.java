@@ -63,7 +63,10 @@ final class IndexFileSelection {
     /** The row groups of a file that are left, and when their data in the window ends. */
     private record Narrowed(BitSet rowGroups, long[] endNanos) {}
 
-    /** All of some blocks, which are scanned unless they get an index. */
+    /**
+     * Creates a selection of all row groups of some blocks, which are scanned unless an index
+     * excludes them.
+     */
     IndexFileSelection(
             IndexReads reads, IndexStore indexes, List<BlockMeta> blocks, Window window) {
         this.reads = reads;
@@ -137,8 +140,8 @@ final class IndexFileSelection {
     }
 
     /**
-     * Lets the own indexes of some blocks take the place of their day files, from now on. What was
-     * taken away so far stays so.
+     * Uses the blocks' own indexes instead of their day files from now on. Row groups that were
+     * already excluded stay excluded.
      *
      * @return the own indexes of those blocks that are still to be scanned
      */
@@ -201,7 +204,9 @@ final class IndexFileSelection {
         return found;
     }
 
-    /** Takes away the row groups that have nothing in the window, or where a condition fails. */
+    /**
+     * Excludes the row groups that have nothing in the window, or where a condition cannot hold.
+     */
     void exclude(IndexPredicate predicate) throws InterruptedException {
         Narrowing matching = (search, rowGroups) -> search.matching(rowGroups, window, predicate);
         narrow(null, matching);
@@ -231,7 +236,8 @@ final class IndexFileSelection {
     }
 
     /**
-     * After {@link #exclude}, whose pages this needs, finds the stripes where a condition holds.
+     * Finds the stripes where a condition may hold. Call it after {@link #exclude}, whose pages it
+     * needs.
      */
     void findStripes(IndexPredicate predicate) throws InterruptedException {
         IdentityHashMap<IndexedBlocks, BitSet> left = new IdentityHashMap<>();
@@ -262,7 +268,7 @@ final class IndexFileSelection {
     }
 
     /**
-     * Takes away row groups.
+     * Excludes row groups, using all files.
      *
      * @param answeredBy the part of the index that answers for them; null if they have no answer
      */
@@ -270,7 +276,10 @@ final class IndexFileSelection {
         narrow(indexed(), answeredBy, narrowing);
     }
 
-    /** Takes away row groups of some files. Own indexes stand in for a day file that fails. */
+    /**
+     * Excludes row groups, using some files. If a day file fails, its blocks' own indexes are used
+     * instead.
+     */
     void narrow(List<IndexedBlocks> files, String answeredBy, Narrowing narrowing)
             throws InterruptedException {
         if (files.isEmpty()) {

@@ -46,9 +46,9 @@ public final class IndexReads implements AutoCloseable {
     }
 
     /**
-     * The reads of a job.
+     * Creates the reader for one job.
      *
-     * @param maxHeadBytes for the heads of the files that the job keeps open
+     * @param maxHeadBytes the memory for the headers of the files that the job keeps open
      * @param check throws if the query is over
      */
     IndexReads(QueryAccount account, long maxHeadBytes, Runnable check) {

@@ -33,7 +33,10 @@ record IndexedBlocks(
     /** A block, and its number among the file's members. */
     record Block(BlockMeta meta, int member) {}
 
-    /** A file that the query holds, with those of some blocks that it describes. */
+    /**
+     * Creates an entry for a file that the query keeps open, with those of some blocks that it
+     * covers.
+     */
     static IndexedBlocks of(IndexFile file, boolean isDayFile, List<BlockMeta> expected) {
         return new IndexedBlocks(
                 () -> file,
@@ -46,7 +49,7 @@ record IndexedBlocks(
                         .toList());
     }
 
-    /** A block's own index, which takes memory only while it is asked. */
+    /** Creates an entry for a block's own index, which takes memory only while it is queried. */
     static IndexedBlocks unopened(
             IndexStore indexes, IndexEntry entry, BlockMeta meta, int rowGroups) {
         List<IndexFile.Member> expected =

@@ -60,7 +60,7 @@ final class IndexedTags {
         }
     }
 
-    /** Takes the row groups out of the selection that have only known tags. */
+    /** Excludes the row groups that have only known tags from the selection. */
     static void excludeKnown(
             IndexFileSelection selection,
             Task.OfTables<?> task,

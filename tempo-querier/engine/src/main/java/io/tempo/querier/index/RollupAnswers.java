@@ -182,7 +182,10 @@ final class RollupAnswers {
             failure = cause;
         }
 
-        /** Takes nothing more; throws what has made the series unusable. */
+        /**
+         * Stops accepting counts, and throws the exception that has made the series unusable, if
+         * any.
+         */
         synchronized void close() {
             open = false;
             if (failure != null) {

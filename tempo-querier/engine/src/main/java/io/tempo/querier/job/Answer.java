@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a job found. */
+/** The data that a query job returns, such as matching traces or series. */
 public sealed interface Answer {
 
     /** Heap bytes that this takes, roughly. */
@@ -49,7 +49,7 @@ public sealed interface Answer {
         }
     }
 
-    /** Keys of attributes. */
+    /** The attribute names that a tag query has found. */
     record Names(Map<AttributeScope, List<String>> names) implements Answer {
         @Override
         public long memoryBytes() {
@@ -57,7 +57,7 @@ public sealed interface Answer {
         }
     }
 
-    /** Values of a tag. */
+    /** The values that a tag query has found. */
     record Values(List<TypedValue> values) implements Answer {
         @Override
         public long memoryBytes() {
@@ -65,7 +65,7 @@ public sealed interface Answer {
         }
     }
 
-    /** What a metrics query counts and measures. */
+    /** The partial series of a metrics query. */
     record Series(PartialSeries series) implements Answer {
 
         @Override
@@ -78,7 +78,7 @@ public sealed interface Answer {
     non-sealed interface OfPlugin extends Answer {}
 
     /**
-     * What indexes say about the blocks of a job.
+     * The result of an index job: which of its blocks and row groups still need a scan.
      *
      * @param choices one for each block, in the order of the job's scope
      * @param dayFiles how many day files were read
@@ -94,10 +94,10 @@ public sealed interface Answer {
         }
     }
 
-    /** Where traces lie: one for each trace and each source that has spans of it. */
+    /** The locations of traces: one for each trace and each source that has spans of it. */
     record Places(List<TraceLocation> places) implements Answer {
 
-        /** Of one source, about. */
+        /** The approximate heap size of one location. */
         private static final long BYTES = 128;
 
         @Override
@@ -109,7 +109,7 @@ public sealed interface Answer {
     /**
      * Spans of a trace without their attributes, the oldest that a source has.
      *
-     * @param next where those begin that the answer had no room for; empty if there are none
+     * @param next the position of the first span that did not fit; empty if all did
      */
     record Outline(TraceOutline spans, Optional<SpanPlace> next) implements Answer {
 
@@ -122,7 +122,7 @@ public sealed interface Answer {
     /**
      * Spans of a trace, the oldest that all the sources asked have together.
      *
-     * @param next where those begin that the answer had no room for; empty if there are none
+     * @param next the position of the first span that did not fit; empty if all did
      * @param isFiltered whether there are others, which were not wanted
      */
     record Spans(TracesData spans, Optional<Span> next, boolean isFiltered) implements Answer {
@@ -134,7 +134,7 @@ public sealed interface Answer {
                         Optional.of(TraceCombiner.BEGINNING),
                         false);
 
-        /** What the objects of a decoded trace take, about, for a byte of its encoded form. */
+        /** The approximate heap bytes of a decoded trace for each byte of its encoded form. */
         private static final long FACTOR = 4;
 
         /** Memory that a decoded trace takes, roughly. */
@@ -149,10 +149,11 @@ public sealed interface Answer {
     }
 
     /**
-     * Ids of traces.
+     * The trace IDs that a job has listed.
      *
-     * @param bySource those of each source that was asked; empty if none has answered
-     * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
+     * @param bySource the IDs in each source that was asked; empty if none has answered
+     * @param times the time range of a live-store's spans, in Unix nanoseconds; empty if it has
+     *     none
      * @param ranges hash ranges that cover a live-store's traces; empty if they were not measured
      */
     record Ids(List<TraceIds> bySource, Optional<Bounds> times, List<HashRange> ranges)
@@ -160,7 +161,7 @@ public sealed interface Answer {
 
         public static final Ids NONE = new Ids(List.of());
 
-        /** Only ids. */
+        /** Creates an answer with only IDs. */
         public Ids(List<TraceIds> bySource) {
             this(bySource, Optional.empty(), List.of());
         }

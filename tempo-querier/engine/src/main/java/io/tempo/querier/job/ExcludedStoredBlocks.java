@@ -15,8 +15,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Blocks whose spans a query gets from object storage, so that it does not want them from the span
- * log. Made once for a query and shared by its jobs. Immutable.
+ * The blocks that a query reads from object storage, and whose spans live-stores must therefore
+ * leave out. It is built once for a query and shared by its jobs. Immutable.
  *
  * <p>An instance among peers {@linkplain #since names} only the blocks of the last hour. A member
  * that holds older ones says which, and is asked again {@linkplain #withOlder with those}.
@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  */
 public final class ExcludedStoredBlocks {
 
-    /** None: all recent data is wanted. */
+    /** Excludes no block, so that all recent data is returned. */
     public static final ExcludedStoredBlocks NONE = new ExcludedStoredBlocks(List.of());
 
     private static final int ID_BYTES = 2 * Long.BYTES;
@@ -38,16 +38,19 @@ public final class ExcludedStoredBlocks {
     private final Predicate<UUID> older;
     private final Naming naming;
 
-    /** Null except in a frontend that names the blocks on demand. */
+    /** Names the blocks on demand; null except in a frontend that does so. */
     private final StoredSections onDemand;
 
-    /** Which of the stored blocks are named. */
+    /** Which of the stored blocks a job lists. */
     public enum Naming {
-        /** All that a live-store may hold. */
+        /** All blocks that a live-store may hold. */
         ALL,
-        /** Those that it is known to hold. Its result lists the sections that it has read. */
+        /**
+         * The blocks that the live-store is known to hold. Its result lists the sections that it
+         * has read.
+         */
         HELD,
-        /** None. A live-store that holds sections only lists them. */
+        /** No blocks yet. A live-store that holds sections only lists them. */
         NOT_YET
     }
 
@@ -114,7 +117,7 @@ public final class ExcludedStoredBlocks {
     }
 
     /**
-     * The same, where only blocks that end at a time or later are named by their ids.
+     * Returns a copy that lists by ID only the blocks that end at a given time or later.
      *
      * @param nanos that time, in unix nanoseconds
      * @param older tells the other blocks; it is not sent to other processes
@@ -128,7 +131,10 @@ public final class ExcludedStoredBlocks {
         return sinceNanos;
     }
 
-    /** The same with those of some older blocks named that are stored; empty if none of them is. */
+    /**
+     * Returns a copy that also lists those of some older blocks that are stored; empty if none of
+     * them is.
+     */
     public Optional<ExcludedStoredBlocks> withOlder(Collection<UUID> candidates) {
         Set<UUID> all = new HashSet<>(candidates);
         all.removeIf(older.negate());
@@ -158,12 +164,12 @@ public final class ExcludedStoredBlocks {
                 || older.test(block);
     }
 
-    /** How many are named. */
+    /** Returns the number of listed blocks. */
     public int size() {
         return named.size();
     }
 
-    /** Their ids as bytes. */
+    /** Returns the listed block IDs as bytes. */
     public ByteString toBytes() {
         ByteBuffer ids = ByteBuffer.allocate(named.size() * ID_BYTES);
         for (UUID id : named) {

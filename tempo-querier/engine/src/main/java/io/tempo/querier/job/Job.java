@@ -5,8 +5,8 @@ import io.tempo.core.model.TenantId;
 import java.util.function.UnaryOperator;
 
 /**
- * A part of a query that one querier does at one go: a task, and the data that it is asked of. Each
- * kind of job accepts only the scopes on which its task can run.
+ * The unit of a query's work that one querier runs: a task, and the data to run it on. Each kind of
+ * job accepts only the scopes on which its task can run.
  */
 public sealed interface Job {
 
@@ -53,7 +53,8 @@ public sealed interface Job {
     record Lookup(TenantId tenant, Task.OfTraces<?> task, JobScope.Whole scope) implements Job {}
 
     /**
-     * The same job with a change of all partitions that it reads, also as one of several sources.
+     * Returns a copy in which a change is applied to all partitions that the job reads, even as one
+     * of several sources.
      */
     default Job withPartitions(UnaryOperator<JobScope.Partitions> change) {
         return switch (this) {

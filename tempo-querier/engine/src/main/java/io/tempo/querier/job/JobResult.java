@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What came of a job.
+ * The result of a query job: its answer and its statistics.
  *
- * @param work what was done for it
+ * @param work the job's statistics
  * @param starts holds the start times of all traces and spans of the tables that were looked at, in
  *     unix nanoseconds; empty if unknown. Any window around it selects all of them
  * @param sections of the span log that a live-store has not left out, by the ids of their blocks;
@@ -20,12 +20,12 @@ import java.util.UUID;
 public record JobResult(
         Answer answer, JobWorkStats work, Optional<Bounds> starts, Optional<List<UUID>> sections) {
 
-    /** A result that says nothing of sections. */
+    /** Creates a result without a list of sections. */
     public JobResult(Answer answer, JobWorkStats work, Optional<Bounds> starts) {
         this(answer, work, starts, Optional.empty());
     }
 
-    /** A result that says nothing of the times of its data. */
+    /** Creates a result without the time range of its data. */
     public JobResult(Answer answer, JobWorkStats work) {
         this(answer, work, Optional.empty());
     }
@@ -49,7 +49,7 @@ public record JobResult(
                 .withSections(List.of());
     }
 
-    /** The same answer with another account of the work. */
+    /** Returns a copy with other statistics. */
     public JobResult withWork(JobWorkStats other) {
         return new JobResult(answer, other, starts, sections);
     }

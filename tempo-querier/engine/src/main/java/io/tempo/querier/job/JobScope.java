@@ -16,9 +16,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The data that a job looks at. Recent parts are those of a view that stays open until the query
- * ends, so they are only for queriers in the frontend's process; elsewhere recent data is asked for
- * by partition of the span log.
+ * The data that a job reads. Recent parts belong to a view that stays open until the query ends, so
+ * only queriers in the frontend's process can read them. Other queriers request recent data by
+ * partition of the span log.
  */
 public sealed interface JobScope {
 
@@ -53,12 +53,12 @@ public sealed interface JobScope {
         };
     }
 
-    /** How many partitions of the span log it has; 0 if it is other data. */
+    /** Returns the number of the span log's partitions in this scope; 0 for other data. */
     default int partitionCount() {
         return this instanceof Partitions partitions ? partitions.numbers().size() : 0;
     }
 
-    /** The same data with a change of all partitions in it. */
+    /** Returns a copy in which a change is applied to all partitions. */
     default JobScope withPartitions(UnaryOperator<Partitions> change) {
         return this;
     }
@@ -111,7 +111,7 @@ public sealed interface JobScope {
     record StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup, Stripes stripes)
             implements Source {
 
-        /** Whole row groups. */
+        /** Creates a scope of whole row groups, with all their stripes. */
         public StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup) {
             this(meta, fromRowGroup, toRowGroup, Stripes.ALL);
         }
@@ -147,7 +147,10 @@ public sealed interface JobScope {
             this(List.of(Member.partition(peer.id())), stored, Optional.of(peer));
         }
 
-        /** The same partitions with all that their live-stores have, stored or not. */
+        /**
+         * Returns these partitions with all spans that their live-stores have, even those that are
+         * also stored.
+         */
         public Partitions withStoredSpans() {
             return new Partitions(numbers, ExcludedStoredBlocks.NONE, peer);
         }
@@ -157,7 +160,7 @@ public sealed interface JobScope {
             return change.apply(this);
         }
 
-        /** As they are named in reports and errors. */
+        /** Returns the name of these partitions in reports and errors. */
         public String name() {
             if (peer.isPresent()) {
                 return "recent data of " + peer.get();
@@ -169,10 +172,10 @@ public sealed interface JobScope {
         }
     }
 
-    /** Whole sources: those that are asked for traces by their ids, or small blocks. */
+    /** Whole sources: either those in which traces are looked up by ID, or small blocks. */
     record Places(List<RecentPart> recent, List<BlockMeta> blocks) implements Whole {
 
-        /** As several blocks are named in reports. */
+        /** Returns the name of several blocks in reports. */
         public static String name(List<BlockMeta> blocks) {
             return blocks.size() + " blocks from " + blocks.getFirst().blockId();
         }
@@ -186,7 +189,7 @@ public sealed interface JobScope {
     /** Sources that are read together, to find their split traces or to join these. */
     record Shares(List<SourceSlice> shares) implements JobScope {
 
-        /** As they are named in reports. */
+        /** The name of this scope in reports. */
         public static final String NAME = "split traces";
 
         public Shares {

@@ -8,15 +8,15 @@ public final class JobTooLargeException extends RuntimeException {
 
     private final int partitionsPerJob;
 
-    /** An outcome that says why each partition needs a job of its own. */
+    /** Creates an exception that requests a separate job for each partition. */
     public JobTooLargeException(String reason) {
         this(reason, 1);
     }
 
     /**
-     * An outcome that says why this many partitions cannot share a job.
+     * Creates an exception that requests fewer partitions per job.
      *
-     * @param partitionsPerJob how many can; less than 1 counts as 1
+     * @param partitionsPerJob how many partitions may share a job; less than 1 counts as 1
      */
     public JobTooLargeException(String reason, int partitionsPerJob) {
         super(reason, null, false, false);

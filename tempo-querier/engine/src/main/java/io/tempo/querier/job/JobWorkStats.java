@@ -6,14 +6,14 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What was done for the answer to a job, or to all jobs of a query.
+ * The statistics of one job, or of all jobs of a query, such as the bytes read and the read errors.
  *
  * @param traces traces looked at
  * @param spans spans looked at
  * @param bytes bytes read from blocks
  * @param rowGroups row groups and live parts looked at
  * @param nanos time that queriers worked on it
- * @param unreadable what is wrong with data that could not be read
+ * @param unreadable messages about data that could not be read
  * @param gone blocks among that data of which an object was not there: they may have been deleted
  *     since they were listed
  * @param steps how often each way of reading a row group was chosen, and each reason to run again
@@ -35,7 +35,7 @@ public record JobWorkStats(
     /** The step of a job on a replica whose recent spans another replica may have too. */
     public static final String POSSIBLE_DUPLICATES = "met recent spans that may be stored twice";
 
-    /** Nothing done. */
+    /** Statistics in which all counts are zero. */
     public static final JobWorkStats NONE = new JobWorkStats(0, 0, 0, 0, 0, List.of());
 
     public JobWorkStats {
@@ -55,7 +55,10 @@ public record JobWorkStats(
         this(traces, spans, bytes, rowGroups, nanos, unreadable, List.of(), Map.of());
     }
 
-    /** Both together; of {@code unreadable} and {@code gone}, this one's. */
+    /**
+     * Adds two sets of statistics. The result keeps only this one's {@code unreadable} and {@code
+     * gone}.
+     */
     public JobWorkStats plus(JobWorkStats other) {
         return new JobWorkStats(
                 traces + other.traces,
@@ -68,18 +71,18 @@ public record JobWorkStats(
                 sum(steps, other.steps));
     }
 
-    /** The same work, and what could not be read. */
+    /** Returns a copy with these messages about unreadable data. */
     public JobWorkStats withUnreadable(List<String> messages) {
         return new JobWorkStats(traces, spans, bytes, rowGroups, nanos, messages, gone, steps);
     }
 
-    /** The same work with further steps. */
+    /** Returns a copy with further steps counted. */
     public JobWorkStats plusSteps(Map<String, Integer> more) {
         return new JobWorkStats(
                 traces, spans, bytes, rowGroups, nanos, unreadable, gone, sum(steps, more));
     }
 
-    /** The same work, some of which was done twice. */
+    /** Returns a copy that records that some work was repeated, and why. */
     public JobWorkStats ranAgain(String reason) {
         return plusSteps(Map.of("ran again: " + reason, 1));
     }

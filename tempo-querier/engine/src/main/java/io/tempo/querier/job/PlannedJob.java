@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A job, and what its query has to know of it.
+ * A job with the name and the time range by which its query schedules and reports it.
  *
  * @param source the block, or the block that live data is going to be
  * @param startNanos no span of it starts earlier; unix time
@@ -58,12 +58,12 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
                 .toList();
     }
 
-    /** How many jobs it can be split into: its partitions, or 1. */
+    /** Returns how many jobs this one can be split into: its partitions, or 1. */
     public int pieces() {
         return Math.max(1, job.scope().partitionCount());
     }
 
-    /** A changed form of the job, on data of the same times. */
+    /** Returns a copy with another job on data of the same time range. */
     public PlannedJob with(Job other) {
         return new PlannedJob(other, source, startNanos, endNanos);
     }

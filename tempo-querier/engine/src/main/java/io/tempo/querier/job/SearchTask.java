@@ -28,8 +28,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The traces that match and come first in the search's order: the newest, or those that the hint
- * {@code order} of the query asks for. Immutable.
+ * The task of a search. It finds the matching traces that come first in the search's order: the
+ * newest, or the order that the query's hint {@code order} asks for. Immutable.
  */
 public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
@@ -46,7 +46,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final LongPredicate durations;
     private final Supplier<List<Pipeline>> fragmentFilters;
 
-    /** Only the query-frontend needs it, for the index jobs. */
+    /** The condition for index jobs, computed lazily because only the query-frontend needs it. */
     private final Supplier<IndexPredicate> condition;
 
     private final long since;
@@ -54,7 +54,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final Optional<TracePosition> after;
     private final int positionsFrom;
 
-    /** What traces have to be like. */
+    /** The criteria that traces must match. */
     public sealed interface Question {
 
         /** A TraceQL query. */
@@ -70,7 +70,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     /**
-     * Where to look and how much to show.
+     * The time range of a search, and the limits on its result.
      *
      * @param startNanos first nanosecond of the window; unix time
      * @param endNanos last nanosecond of the window
@@ -82,9 +82,9 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             long startNanos, long endNanos, int traces, int spansPerSpanSet, long maxBytes) {}
 
     /**
-     * A search.
+     * Creates the task of a search.
      *
-     * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
+     * @throws io.tempo.core.traceql.TraceQlException if the query is invalid, or is not a search
      */
     public SearchTask(Question question, Limits limits) {
         this(question, limits, 0, ANY_TRACE, Optional.empty(), 0);
@@ -136,8 +136,8 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     /**
-     * The same search for traces of which spans have arrived since a moment, as {@link
-     * io.tempo.core.recent.RecentView#since} tells them. Whoever looks at recent data does so.
+     * Returns a copy that finds only traces that have received spans since a moment. The reader of
+     * recent data applies this, with {@link io.tempo.core.recent.RecentView#since}.
      *
      * @param moment 0 for all traces
      */
@@ -145,14 +145,14 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         return new SearchTask(question, limits, moment, wanted, after, positionsFrom);
     }
 
-    /** The same search among some traces only. */
+    /** Returns a copy that searches only among some traces. */
     public SearchTask among(Predicate<TraceId> traces) {
         return new SearchTask(question, limits, since, traces, after, positionsFrom);
     }
 
     /**
-     * The same search, for which a row group in a bucket gives only the {@linkplain
-     * io.tempo.core.search.TraceMatch#at positions} of its matches if it has at least so many; 0 for never.
+     * Returns a copy for which a row group in a bucket with at least this many matches returns only
+     * their {@linkplain io.tempo.core.search.TraceMatch#at positions}; 0 for never.
      */
     public SearchTask withPositionsFrom(int matches) {
         return matches == positionsFrom ? this : new SearchTask(question, limits, since, wanted, after, matches);
@@ -164,7 +164,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     /**
-     * The same search for a later page.
+     * Returns a copy for a later page.
      *
      * @param position only traces and fragments that come after it are found
      * @param more traces beyond the limit, in place of those that earlier pages had

@@ -23,7 +23,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
-/** What a metrics query counts and measures. Immutable. */
+/** The task of a TraceQL metrics query. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     /**
@@ -32,7 +32,10 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
      */
     private static final int SAMPLE_TRACES = 5_000;
 
-    /** Of a row group, since the data may fill only a little of the time range. */
+    /**
+     * The minimum sample of each row group, since the data may fill only a small part of the time
+     * range.
+     */
     private static final int LEAST_SAMPLE_TRACES = 64;
 
     private final String query;
@@ -41,15 +44,15 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     private final int wholeSides;
 
     /**
-     * A metrics query.
+     * Creates the task of a metrics query.
      *
-     * @throws io.tempo.core.traceql.TraceQlException if the text is none
+     * @throws io.tempo.core.traceql.TraceQlException if the text is not a valid metrics query
      */
     public SeriesTask(String query, MetricsRequest request) {
         this(query, request, 0);
     }
 
-    /** Likewise, with {@link #wholeSides}. */
+    /** Creates the task of a metrics query with {@link #wholeSides}. */
     public SeriesTask(String query, MetricsRequest request, int wholeSides) {
         this.query = query;
         this.parsed = TraceQl.parseAndValidate(query);
@@ -128,7 +131,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
         return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides, request.groupHalvings(), request.groupSlice());
     }
 
-    /** A row group's part of the sample, by its part of the time range. */
+    /** Returns a row group's share of the sample, in proportion to its share of the time range. */
     private int sampleSize(BlockMeta block) {
         long nanos = Math.min(block.endNanos(), endNanos()) - Math.max(block.startNanos(), startNanos());
         double share = (double) nanos / (endNanos() - startNanos()) / Math.max(1, block.totalRecords());

@@ -46,7 +46,7 @@ public record SourceSlice(TenantId tenant, JobScope.Source source, Bounds times,
         return new SourceSlice(tenant, source, times, some);
     }
 
-    /** The same traces and times in a changed form of the source. */
+    /** Returns a copy with the same traces and times in another form of the source. */
     public SourceSlice on(JobScope.Source other) {
         return new SourceSlice(tenant, other, times, traces);
     }

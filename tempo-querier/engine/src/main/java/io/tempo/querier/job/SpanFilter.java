@@ -20,7 +20,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Which spans a question is about. Immutable. */
+/** The filter that selects the spans of a tag query or a trace lookup. Immutable. */
 public final class SpanFilter {
 
     /** All spans. */
@@ -36,7 +36,7 @@ public final class SpanFilter {
     }
 
     /**
-     * What a query, maybe half-written, can filter by.
+     * Parses the filter of a tag query, which may be half-typed.
      *
      * @param maxConditionGroups alternatives that the filter may have
      * @throws TagQuery.TooManyGroupsException if it has more
@@ -49,7 +49,7 @@ public final class SpanFilter {
     }
 
     /**
-     * A filter of a trace's spans, one by one.
+     * Parses a filter that tests each span of a trace separately.
      *
      * @throws IllegalArgumentException as {@link TraceFilterQuery#parse}
      */
@@ -99,17 +99,17 @@ public final class SpanFilter {
                 .toArray();
     }
 
-    /** As it was written; "" for all spans. */
+    /** Returns the filter's text; "" for all spans. */
     public String text() {
         return text;
     }
 
-    /** What a row group must have for any of its spans to match. */
+    /** Returns the index condition that a row group must meet for any of its spans to match. */
     IndexPredicate condition() {
         return plan == null ? IndexPredicate.ALWAYS : IndexPredicates.of(plan.pipeline());
     }
 
-    /** Null for all spans. */
+    /** Returns the filter's plan; null for all spans. */
     QueryPlan plan() {
         return plan;
     }

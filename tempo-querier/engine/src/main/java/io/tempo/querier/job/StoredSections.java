@@ -68,7 +68,7 @@ public final class StoredSections {
      * The job as it is to be sent again; empty if the result counts.
      *
      * @param sent the last attempt
-     * @param attempts how many there were
+     * @param attempts the number of attempts so far
      */
     public static Optional<Job> nextAttempt(Job job, Job sent, int attempts, JobResult result) {
         if (job instanceof Job.PluginJoin) {

@@ -6,7 +6,7 @@ import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.engine.SearchStats;
 
-/** One job's answer in the making. For one thread. */
+/** Builds one job's answer from the tables that it visits. Not thread-safe. */
 public interface TableVisitor<A extends Answer> {
 
     /**
@@ -55,6 +55,6 @@ public interface TableVisitor<A extends Answer> {
         return false;
     }
 
-    /** What was found. */
+    /** Returns the answer for the tables that were visited. */
     A answer();
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The values of a tag.
+ * The task that finds the values of a tag.
  *
  * @param field whose values
  * @param filter only spans that it finds count
@@ -37,7 +37,10 @@ public record TagValuesTask(
         return filter.condition();
     }
 
-    /** Without a filter, summaries and the dictionaries of blocks answer sooner. */
+    /**
+     * Returns a query on flat tables only if there is a filter. Otherwise summaries and the blocks'
+     * dictionaries are faster.
+     */
     @Override
     public Optional<FlatQuery> flatQuery() {
         return usesIndex && filter != SpanFilter.ALL
@@ -45,7 +48,7 @@ public record TagValuesTask(
                 : Optional.empty();
     }
 
-    /** The same, answered by the blocks alone. */
+    /** Returns a copy that reads only the blocks, not their indexes. */
     public TagValuesTask withoutIndex() {
         return new TagValuesTask(field, filter, limit, maxBytes, startNanos, endNanos, false);
     }

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The question that a job answers. Immutable; shared by all jobs of a query.
+ * The computation that a job performs, such as a search. Immutable; shared by all jobs of a query.
  *
  * @param <A> the type of its answer
  */
@@ -31,7 +31,7 @@ public sealed interface Task<A extends Answer>
         return (A) result.answer();
     }
 
-    /** A question that is answered by looking at whole tables. */
+    /** A task that scans whole tables. */
     sealed interface OfTables<A extends Answer> extends Task<A>
             permits SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
 
@@ -41,7 +41,7 @@ public sealed interface Task<A extends Answer>
         /** Last nanosecond of the window; unix time. */
         long endNanos();
 
-        /** Both, and what has to lie between them. */
+        /** Returns the time window, and whether traces or span starts must lie in it. */
         default IndexSearch.Window window() {
             IndexSearch.Overlap overlap =
                     this instanceof SeriesTask ? IndexSearch.Overlap.SPAN_STARTS : IndexSearch.Overlap.TRACES;
@@ -56,7 +56,7 @@ public sealed interface Task<A extends Answer>
             return usesIndex();
         }
 
-        /** What a row group must have to change the answer. */
+        /** Returns the index condition that a row group must meet to affect the answer. */
         IndexPredicate condition();
 
         /** Whether what it finds of a span depends on the other spans of its trace. */
@@ -64,7 +64,7 @@ public sealed interface Task<A extends Answer>
             return false;
         }
 
-        /** As {@link io.tempo.core.traceql.SpanRelations#fragmentFilters}. */
+        /** Returns the query's {@link io.tempo.core.traceql.SpanRelations#fragmentFilters}. */
         default List<Pipeline> fragmentFilters() {
             return List.of();
         }
@@ -79,11 +79,11 @@ public sealed interface Task<A extends Answer>
             return Optional.empty();
         }
 
-        /** What is asked, apart from the window: equal for tasks that ask the same. */
+        /** Returns the cache key, which is equal for tasks that differ only in their window. */
         TaskKey key();
 
         /**
-         * Begins an answer.
+         * Creates the visitor that builds one job's answer.
          *
          * @param skipped gives the traces that are left out of the current table. Tags leave out
          *     none
@@ -91,7 +91,7 @@ public sealed interface Task<A extends Answer>
         TableVisitor<A> begin(JobControl control, Supplier<TraceIds> skipped);
     }
 
-    /** A question about traces by their ids. */
+    /** A task that looks up traces by their IDs. */
     sealed interface OfTraces<A extends Answer> extends Task<A> {}
 
     /** Finds out which sources have spans of traces. */
@@ -103,23 +103,23 @@ public sealed interface Task<A extends Answer>
     }
 
     /**
-     * Reads spans of a trace, the oldest first. What an answer has no room for is asked for again,
-     * from there on.
+     * Reads spans of a trace, the oldest first. Spans that do not fit into the answer are requested
+     * by a further task.
      *
      * @param filter which spans are wanted
      * @param begin the {@link TraceCombiner#end} of what came before; {@link
      *     TraceCombiner#BEGINNING} if that is nothing
-     * @param maxBytes how large the spans may be together, encoded; one always comes
+     * @param maxBytes the limit on the spans' encoded size; at least one span is always returned
      */
     record ReadTrace(TraceId id, SpanFilter filter, Span begin, long maxBytes)
             implements OfTraces<Answer.Spans> {}
 
     /**
      * Reads all spans of several traces, so that each Parquet page is decompressed once. Each
-     * resource of the answer has spans of one trace. If the spans are too many, the answer has none,
-     * and a {@code next}.
+     * resource of the answer has spans of one trace. If the spans are too many, the answer has
+     * none, and a {@code next}.
      *
-     * @param maxBytes how large the spans may be together, encoded
+     * @param maxBytes the limit on the spans' encoded size
      */
     record ReadTraces(TraceIds ids, long maxBytes) implements OfTraces<Answer.Spans> {}
 
@@ -128,7 +128,7 @@ public sealed interface Task<A extends Answer>
      *
      * @param filter which spans are wanted
      * @param begin {@code next} of the answer before; the default instance if there was none
-     * @param maxBytes how large the answer may be, encoded; one span always comes
+     * @param maxBytes the limit on the answer's encoded size; at least one span is always returned
      */
     record ReadOutline(TraceId id, SpanFilter filter, SpanPlace begin, long maxBytes)
             implements OfTraces<Answer.Outline> {}
@@ -145,7 +145,7 @@ public sealed interface Task<A extends Answer>
         }
     }
 
-    /** Such a step that only a live-store can take. */
+    /** A step in finding or joining split traces that only a live-store can run. */
     sealed interface OfRecent<A extends Answer> extends OfParts<A> {}
 
     /**

@@ -14,7 +14,7 @@ import io.tempo.core.tempopb.TraceSearchMetadata;
 import java.util.HexFormat;
 import java.util.function.IntFunction;
 
-/** Turns traces that were put together into columns, so that queries can be asked of them. */
+/** Converts assembled traces to columns, so that queries can be evaluated on them. */
 public final class TraceColumns {
 
     private TraceColumns() {}
@@ -38,8 +38,8 @@ public final class TraceColumns {
     }
 
     /**
-     * As {@link #detailsOf}, for a trace that cannot be searched because it is not stored. Its
-     * {@code spanSet} has the ids of the spans that failed.
+     * Returns the details of a trace that cannot be searched because it is not stored; see {@link
+     * #detailsOf}. The result's {@code spanSet} has the IDs of the failed spans.
      */
     public static TraceSearchMetadata withFailedSpans(byte[] trace) throws OtlpException {
         SpanColumns columns = OtlpColumnAppender.columnsOf(trace);
@@ -56,7 +56,7 @@ public final class TraceColumns {
         return result.build();
     }
 
-    /** As {@link #detailsOf(byte[])}, for a trace that is in a table. */
+    /** Returns the details of a trace that is in a table; see {@link #detailsOf(byte[])}. */
     public static TraceDetails detailsOf(SpanTable table) {
         return table.traceCount() == 0
                 ? TraceDetails.NONE

@@ -31,9 +31,9 @@ public final class TraceOutline {
         ID,
         /** The parent's id; 0 for none. */
         PARENT,
-        /** Unix nanoseconds. */
+        /** The start time, in Unix nanoseconds. */
         START,
-        /** Nanoseconds. */
+        /** The duration, in nanoseconds. */
         DURATION,
         /** An id in {@link #texts}. */
         SERVICE,
@@ -65,7 +65,7 @@ public final class TraceOutline {
     private static final int START = Column.START.ordinal();
     private static final int DURATION = Column.DURATION.ordinal();
 
-    /** More than the varints of the two ids, the start and the duration take. */
+    /** An upper bound on the encoded size of a span's two IDs, start and duration. */
     private static final int OWN_BYTES = 40;
 
     /** The columns of which each span has its own number. */
@@ -182,7 +182,7 @@ public final class TraceOutline {
         isArranged = false;
     }
 
-    /** Takes the spans of another outline, which must not be used any more. */
+    /** Adds the spans of another outline, which must not be used afterwards. */
     public void add(TraceOutline other) {
         if (other.count == 0) {
             return;
@@ -237,7 +237,8 @@ public final class TraceOutline {
     }
 
     /**
-     * By an eighth at least: room that stays empty counts towards the memory limit of an answer.
+     * Grows the columns by at least an eighth. Unused capacity counts towards the result's memory
+     * limit.
      */
     private void reserve(int spans) {
         int room = common.length;
@@ -447,7 +448,7 @@ public final class TraceOutline {
         return part;
     }
 
-    /** All spans, for another process. */
+    /** Encodes all spans for another process. */
     public OutlineAnswer toMessage() {
         OutlineAnswer.Builder answer = OutlineAnswer.newBuilder();
         for (int t = 0; t < texts().size(); t++) {

@@ -11,7 +11,7 @@ public interface JoinStrategy {
         AFTER_SCAN,
         /** Split traces are found first. Scans leave them out, and further jobs join them. */
         BEFORE_SCAN,
-        /** The same, only among the sources that may have a span twice. */
+        /** Like {@link #BEFORE_SCAN}, but only among the sources that may have a span twice. */
         DUPLICATES,
         /** Jobs send the facts of fragments to the query-frontend, which joins them. */
         IN_FRONTEND

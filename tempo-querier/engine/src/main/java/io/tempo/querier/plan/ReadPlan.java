@@ -1,6 +1,9 @@
 package io.tempo.querier.plan;
 
-/** What a query reads, as the {@link ReadPlanner} or a plugin's planner has decided. Immutable. */
+/**
+ * The plan of which data a query reads, from the {@link ReadPlanner} or a plugin's planner.
+ * Immutable.
+ */
 public interface ReadPlan {
 
     /** Returns how much of the data is read. */

@@ -48,7 +48,10 @@ public record ReadPlanner(long tagBytes) {
      */
     public static final long DUPLICATE_BYTES = 64 << 20;
 
-    /** The same for their number, since each costs requests to the bucket however small it is. */
+    /**
+     * The most blocks that are checked for duplicates, since each costs requests to the bucket
+     * however small it is.
+     */
     public static final int DUPLICATE_BLOCKS = 200;
 
     /**
@@ -56,7 +59,7 @@ public record ReadPlanner(long tagBytes) {
      * match once they are joined.
      *
      * @param page the search, from the position at which its page begins
-     * @param scans what the indexes have left, newest first
+     * @param scans the scans that the indexes have not ruled out, newest first
      * @param longestNanos gives the duration of the longest trace of a scan
      * @param earlier the plans of the rounds before
      */
@@ -100,7 +103,7 @@ public record ReadPlanner(long tagBytes) {
     /**
      * Plans a metrics query.
      *
-     * @param scans what rollups and indexes have left, newest first
+     * @param scans the scans that rollups and indexes have not ruled out, newest first
      * @param sample a sample of these scans, if they exceed the hint {@code scan_traces}
      * @param hasDuplicates whether spans of the range may be stored twice
      */

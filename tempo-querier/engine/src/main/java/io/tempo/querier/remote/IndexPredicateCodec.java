@@ -21,7 +21,9 @@ final class IndexPredicateCodec {
 
     private IndexPredicateCodec() {}
 
-    /** Encodes a condition. What is nested deeper than {@link #MAX_DEPTH} excludes nothing. */
+    /**
+     * Encodes a condition. Parts that are nested deeper than {@link #MAX_DEPTH} exclude nothing.
+     */
     static ConditionMessage encode(IndexPredicate predicate) {
         return encode(predicate, 0);
     }
@@ -68,7 +70,7 @@ final class IndexPredicateCodec {
     }
 
     /**
-     * Decodes a condition. What only a later release knows excludes nothing.
+     * Decodes a condition. Parts that only a later release knows exclude nothing.
      *
      * @throws IllegalArgumentException if the message is malformed
      */

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 import java.util.concurrent.CancellationException;
 
 /**
- * Does jobs that came as messages; what comes of them are messages again. Thread-safe.
+ * Decodes a job from its message, runs it, and encodes its result or failure. Thread-safe.
  *
  * @param maxMessageBytes the largest answer that fits in a message
  */
@@ -38,13 +38,13 @@ record JobExecution(int maxMessageBytes) {
      */
     static final long PROTOCOL = 0x303;
 
-    /** What does a job. */
+    /** Runs a decoded job. */
     @FunctionalInterface
     interface Work {
         JobResult run(Job job, JobControl control) throws RecentPartitions.NotOwnedException;
     }
 
-    /** Does a job; whatever it fails with becomes an outcome. Its id is not set. */
+    /** Runs a job, and converts any failure into an outcome. The outcome's ID is not set. */
     RecentJobOutcome.Builder run(JobMessage message, JobControl control, Work work) {
         Job job;
         try {

@@ -39,7 +39,7 @@ public final class ReplicaScanRouter implements JobRunner {
     private final Counter forwarded;
 
     /**
-     * A runner of all jobs of an instance.
+     * Creates the router for all jobs of one replica.
      *
      * @param local runs the jobs that stay here
      */
@@ -63,7 +63,10 @@ public final class ReplicaScanRouter implements JobRunner {
                 .orElseGet(() -> local.run(job, control));
     }
 
-    /** An index job without a day file is too short to be worth a call. */
+    /**
+     * Returns the day file that a job reads. An index job without one is too short to be worth a
+     * remote call.
+     */
     private static Optional<UUID> dayFile(Job job) {
         return job.task() instanceof IndexTask<?> task
                         && task.files().stream().anyMatch(IndexEntry::isDayFile)

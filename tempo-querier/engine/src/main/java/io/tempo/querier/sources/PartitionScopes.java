@@ -29,10 +29,16 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PartitionScopes {
 
-    /** Of one job. If it is split, so many results may have to wait to be merged. */
+    /**
+     * The most partitions in one job. If the job is split, this many results may have to wait to be
+     * merged.
+     */
     private static final int MOST_PARTITIONS = 32;
 
-    /** By identity of the list: sorting a day's block ids costs more than a small query. */
+    /**
+     * Caches the stored blocks by the identity of the list: sorting a day's block IDs costs more
+     * than a small query.
+     */
     private static final Cache<TenantBlocks, ExcludedStoredBlocks> STORED =
             Caffeine.newBuilder().weakKeys().build();
 
@@ -51,7 +57,10 @@ final class PartitionScopes {
 
     private PartitionScopes() {}
 
-    /** Of the partitions of the span log, what is not in the listed blocks. */
+    /**
+     * Returns the scopes of the span log's partitions, excluding the spans that are in the listed
+     * blocks.
+     */
     static List<JobScope.Partitions> of(
             PartitionOwnership owners, TenantBlocks listed, Instant now) {
         ExcludedStoredBlocks stored =
@@ -61,7 +70,10 @@ final class PartitionScopes {
                 .toList();
     }
 
-    /** Of an instance's recent data, what is not in the listed blocks. */
+    /**
+     * Returns the scope of a replica's recent data, excluding the spans that are in the listed
+     * blocks.
+     */
     static JobScope.Partitions of(Member peer, TenantBlocks listed, Instant now) {
         return new JobScope.Partitions(peer, storedLately(listed, now.minus(NAMED_TO_PEERS)));
     }

@@ -36,7 +36,10 @@ final class RedundantBlocks {
     /** One comparison runs at a time, because its memory is outside the pool. */
     private final Lock comparing = new ReentrantLock();
 
-    /** By a block and its originals. Entries expire, so that a failed comparison is repeated. */
+    /**
+     * The results of comparisons, by a block and its originals. Entries expire, so that a failed
+     * comparison is repeated.
+     */
     private final Cache<List<BlockIdentity>, Boolean> results =
             Caffeine.newBuilder()
                     .maximumSize(50 * ReadPlanner.DUPLICATE_BLOCKS)

@@ -27,15 +27,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Where the data of one tenant lies at one moment: recent parts or partitions of the span log, and
- * the blocks in object storage. Each span that was acknowledged before {@link #open} is in exactly
- * one of them.
+ * A snapshot of where one tenant's data is: recent parts or partitions of the span log, and the
+ * blocks in object storage. Each span that was acknowledged before {@link #open} is in exactly one
+ * of them.
  *
  * @param known the list of blocks, and what is wrong with it
  * @param recent parts in this process that count; readable until {@link #close}
- * @param partitions of the span log to ask for what is in none of the blocks
+ * @param partitions the span log's partitions to ask for the spans that are in none of the blocks
  * @param blocks live blocks in object storage that count
- * @param missingRecent what is wrong if there is more recent data than this
+ * @param missingRecent messages about recent data that these sources lack
  * @param view recent data of this process; empty where live-stores have it
  */
 public record TenantSources(
@@ -51,7 +51,7 @@ public record TenantSources(
     /** Blocks are not written, copied and merged faster than so many views are opened. */
     private static final int MOST_VIEWS = 5;
 
-    /** All live blocks, beside recent data in other processes. */
+    /** Creates sources of all live blocks, and of recent data in other processes. */
     private TenantSources(
             TenantId tenant,
             KnownBlocks known,
@@ -60,7 +60,7 @@ public record TenantSources(
         this(tenant, known, List.of(), scopes, known.blocks().live(), missing, Optional.empty());
     }
 
-    /** What there is now. */
+    /** Takes a snapshot of a tenant's current sources. */
     public static TenantSources open(
             TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
         return switch (recent) {
@@ -120,7 +120,7 @@ public record TenantSources(
         return inMemory.stream().anyMatch(listed::isReplaced);
     }
 
-    /** What a view has, and the blocks that it does not have. */
+    /** Creates sources of a view, and of the blocks whose spans it does not have. */
     private static TenantSources of(TenantId tenant, KnownBlocks known, RecentView view) {
         TenantBlocks listed = known.blocks();
         List<RecentPart> parts = new ArrayList<>(view.parts());
@@ -186,7 +186,7 @@ public record TenantSources(
                 tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 
-    /** The same recent data beside other blocks. */
+    /** Returns a copy with the same recent data and other blocks. */
     public TenantSources withBlocks(List<BlockMeta> metas) {
         return only(recent, partitions, metas);
     }
@@ -199,8 +199,8 @@ public record TenantSources(
     }
 
     /**
-     * All that is known to be missing here: blocks that are damaged or that the list may lack, and
-     * recent data nobody can ask for.
+     * Returns messages about all data that is known to be missing: damaged blocks, blocks that the
+     * list may lack, and unreachable recent data.
      */
     public List<String> missing() {
         return Stream.concat(known.missing().stream(), missingRecent.stream()).toList();
@@ -212,14 +212,14 @@ public record TenantSources(
     }
 
     /**
-     * Where to look for traces that got spans lately.
+     * The sources and the IDs of the traces that have recently received spans.
      *
      * @param places only the sources that have such spans; closed with these sources
      * @param traces tells them, as far as it is known here
      */
     public record Arrivals(TenantSources places, Predicate<TraceId> traces) {}
 
-    /** What has arrived since a moment. */
+    /** Returns the traces that have received spans since a moment. */
     public Arrivals since(long earlier) {
         RecentView.Arrivals here =
                 view.map(v -> v.since(earlier))
@@ -228,7 +228,7 @@ public record TenantSources(
         return new Arrivals(onlyRecent(parts), here.traces());
     }
 
-    /** All that was listed, compacted blocks included. */
+    /** Returns all listed blocks, including compacted ones. */
     public TenantBlocks listed() {
         return known.blocks();
     }

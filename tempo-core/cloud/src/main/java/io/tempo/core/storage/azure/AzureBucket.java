@@ -38,7 +38,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The requests that are made of one container. The version of an object is its ETag. */
+/** Implements {@link Bucket} for an Azure container. The version of an object is its ETag. */
 final class AzureBucket implements Bucket {
 
     /** Names of metadata must be C# identifiers. */

@@ -34,7 +34,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.regex.Pattern;
 
-/** Makes a client of a container. It does not retry: {@link AzureObjectStore} does. */
+/**
+ * Creates the client of an Azure container. The client does not retry: {@link AzureObjectStore}
+ * does.
+ */
 final class AzureConnection {
 
     /** The key of a download's {@link ReadProgressListener} in its context. */
@@ -59,7 +62,7 @@ final class AzureConnection {
     private AzureConnection() {}
 
     /**
-     * @param silence how long the server may send nothing
+     * @param silence the idle timeout: how long the server may send nothing
      */
     static ResettableAzureHttpClient http(HttpProxies proxies, Duration silence) {
         return new ResettableAzureHttpClient(() -> newClient(proxies, silence));
@@ -170,7 +173,7 @@ final class AzureConnection {
         return key;
     }
 
-    /** From the variables that the workload identity webhook sets in a pod. */
+    /** Creates a credential from the variables that the workload identity webhook sets in a pod. */
     private static TokenCredential workloadIdentity(
             String block, Map<String, String> environment, HttpClient http) throws IOException {
         WorkloadIdentityCredentialBuilder identity =

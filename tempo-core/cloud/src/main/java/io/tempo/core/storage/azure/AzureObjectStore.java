@@ -22,7 +22,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 
-/** Objects in a container of Azure Blob Storage, as {@code storage.trace.azure} configures it. */
+/** The object store on Azure Blob Storage, configured by {@code storage.trace.azure}. */
 public final class AzureObjectStore extends BucketStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(AzureObjectStore.class);
@@ -38,7 +38,7 @@ public final class AzureObjectStore extends BucketStore {
     /**
      * Connects, and checks that the container can be listed.
      *
-     * @param key of the block, for errors: {@code storage.trace.azure}
+     * @param key the configuration key, for error messages: {@code storage.trace.azure}
      * @throws IOException naming the key that is wrong, or the container and the server's response
      */
     public static AzureObjectStore open(String key, AzureConfig config, MeterRegistry metrics)

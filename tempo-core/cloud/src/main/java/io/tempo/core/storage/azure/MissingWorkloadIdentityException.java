@@ -3,8 +3,8 @@ package io.tempo.core.storage.azure;
 import java.io.IOException;
 
 /**
- * The variables of Azure's workload identity are not set. A webhook sets them in the server's pod,
- * so a job that only verifies the configuration may lack them.
+ * Thrown if the variables of Azure's workload identity are not set. A webhook sets them in the
+ * server's pod, so a job that only verifies the configuration may lack them.
  */
 public final class MissingWorkloadIdentityException extends IOException {
 

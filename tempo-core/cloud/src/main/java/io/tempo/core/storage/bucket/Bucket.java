@@ -38,7 +38,7 @@ public interface Bucket extends AutoCloseable {
      *
      * @param size in bytes
      * @param version as in {@link VersionedObject}
-     * @param mark of the write that made the object; null if it has none
+     * @param mark the marker of the write that created the object; null if it has none
      */
     record Head(long size, Instant modified, String version, String mark) {}
 
@@ -48,14 +48,14 @@ public interface Bucket extends AutoCloseable {
      * @param folders whether to group names by their next path element
      * @param after a name up to which objects may be left out; null for none
      * @param token {@link Page#next} of the previous page; null for the first page
-     * @param limit of names on the page
+     * @param limit the most names on the page
      */
     record Listing(String prefix, boolean folders, String after, String token, int limit) {}
 
     /**
-     * One page of a listing. Any page may be empty, also one that is not the last.
+     * One page of a listing. Any page may be empty, even if more follow.
      *
-     * @param objects in ascending order of their names
+     * @param objects the objects, in ascending order of their names
      * @param folders each ending with a slash
      * @param next token of the next page; null or empty on the last page
      */
@@ -141,7 +141,9 @@ public interface Bucket extends AutoCloseable {
         return false;
     }
 
-    /** Makes later requests use new connections instead of pooled ones. Running requests go on. */
+    /**
+     * Makes later requests use new connections instead of pooled ones. Running requests continue.
+     */
     void reconnect();
 
     @Override

@@ -39,7 +39,7 @@ final class BucketClient implements AutoCloseable {
         void send(Bucket bucket, String name) throws BucketException;
     }
 
-    /** An upload in parts was already completed or aborted. */
+    /** Thrown if a multipart upload was already completed or aborted. */
     static final class UploadGoneException extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -96,7 +96,10 @@ final class BucketClient implements AutoCloseable {
         return read(verb, key, request, Mode.HEDGED_READ);
     }
 
-    /** As {@link #read}, but not hedged, since a listing is slow by nature. */
+    /**
+     * Sends a listing request like {@link #read}, but without hedging, since listings are always
+     * slow.
+     */
     <T> T list(String prefix, Request<T> request) throws IOException {
         return read("list", prefix, request, Mode.READ);
     }
@@ -130,7 +133,10 @@ final class BucketClient implements AutoCloseable {
         write("write", key, (to, name) -> to.put(name, content));
     }
 
-    /** As {@link #put}, and {@linkplain #checkSize checks the size} if the write was retried. */
+    /**
+     * Writes an object like {@link #put}, and {@linkplain #checkSize checks its size} if the write
+     * was retried.
+     */
     void putChecked(String key, RequestPayload content) throws IOException {
         AtomicInteger attempts = new AtomicInteger();
         write(
@@ -184,9 +190,9 @@ final class BucketClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request until it succeeds or fails for good.
+     * Sends a request until it succeeds or fails permanently.
      *
-     * @param verb for messages: "read", "write"
+     * @param verb the operation's name in messages: "read", "write"
      * @param limit after which no further attempt begins
      */
     <T> T send(String verb, String key, Duration limit, Request<T> request) throws IOException {

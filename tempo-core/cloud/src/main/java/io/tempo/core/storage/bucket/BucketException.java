@@ -2,7 +2,10 @@ package io.tempo.core.storage.bucket;
 
 import java.io.IOException;
 
-/** A failed request to a {@link Bucket}. The message is the reason alone, without the object. */
+/**
+ * Thrown if a request to a {@link Bucket} fails. The message has only the reason, not the object's
+ * name.
+ */
 public final class BucketException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -18,7 +21,7 @@ public final class BucketException extends IOException {
         CONDITION_UNSUPPORTED,
         /** A range begins after the end of the object. */
         BEYOND_END,
-        /** An upload in parts was already completed or aborted. */
+        /** A multipart upload was already completed or aborted. */
         UPLOAD_GONE,
         /** The server is busy or unreachable, or the connection broke. */
         TRANSIENT,

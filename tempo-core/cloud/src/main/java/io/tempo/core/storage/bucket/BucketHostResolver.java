@@ -24,7 +24,8 @@ import java.util.function.LongSupplier;
 public final class BucketHostResolver {
 
     /**
-     * A lookup that takes this long has got no response. It is the least timeout of resolv.conf.
+     * A DNS lookup that takes this long counts as hanging. This is the shortest timeout that
+     * resolv.conf allows.
      */
     private static final Duration HANGING = Duration.ofSeconds(1);
 

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Lists a bucket page by page. A listing is complete or fails: callers delete data because of it.
- * Only a missing continuation token ends it, never an empty page.
+ * Lists a bucket page by page. A listing is either complete or fails, because callers delete data
+ * based on it. Only a missing continuation token ends it, never an empty page.
  *
  * <p>The names after the first page are listed in parallel ranges. These are cut so that random
  * block ids have equal shares, and are correct for any other names as well. Ranges need a store
@@ -31,7 +31,7 @@ final class BucketListing {
 
     private static final int PAGE_NAMES = 1000;
 
-    /** So many names do not come in order by chance. */
+    /** If this many names arrive in order, the server is assumed to sort its listings. */
     private static final int PROOF_OF_ORDER = 32;
 
     private final BucketClient client;

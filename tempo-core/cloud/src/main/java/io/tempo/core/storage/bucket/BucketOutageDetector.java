@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Knows that a bucket is down, so that reads fail promptly and queries answer from what is left. An
- * outage begins when a request is given up while no other got a response, and ends with the next
+ * Detects that a bucket is down, so that reads fail fast and queries use the remaining data. An
+ * outage begins when a request times out while no other got a response, and ends with the next
  * response. Times are those of {@link System#nanoTime}. Thread-safe.
  */
 final class BucketOutageDetector {
@@ -29,7 +29,7 @@ final class BucketOutageDetector {
     /**
      * Begins without an outage.
      *
-     * @param bucket for the log
+     * @param bucket the bucket's name, for the log
      * @param stall see {@link Bucket#STALL}
      */
     BucketOutageDetector(String bucket, Duration stall, long now) {
@@ -89,7 +89,10 @@ final class BucketOutageDetector {
         answeredAt = now;
     }
 
-    /** For how long no request has got a response, since a read began. */
+    /**
+     * Returns how long no request has received a response, counted from the start of a read at
+     * most.
+     */
     long silenceNanos(long began, long now) {
         return Math.min(now - began, now - answeredAt);
     }

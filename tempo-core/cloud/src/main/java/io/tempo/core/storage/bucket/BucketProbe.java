@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tells a silent bucket from a dead connection or a slow object, by listing one name on a new
- * connection. A response goes to the {@link BucketOutageDetector}; nobody waits for it.
- * Thread-safe.
+ * Distinguishes an unresponsive bucket from a dead connection or a slow object, by listing one name
+ * on a new connection. The probe is asynchronous, and reports a response to the {@link
+ * BucketOutageDetector}. Thread-safe.
  */
 final class BucketProbe implements AutoCloseable {
 

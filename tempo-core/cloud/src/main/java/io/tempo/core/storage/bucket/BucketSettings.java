@@ -7,16 +7,17 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * How a {@link BucketStore} uses its bucket.
+ * The settings of a {@link BucketStore}: its key prefix, retries and multipart uploads.
  *
- * @param prefix of all names, as {@link #prefix(String, String)} returns it
- * @param attempts of a request at most
+ * @param prefix the prefix of all object names, as {@link #prefix(String, String)} returns it
+ * @param attempts the most attempts of a request
  * @param backoff the longest pauses between attempts
  * @param hedgeAt after which a read is repeated in parallel; zero for never
  * @param hedgeUpTo parallel requests for one read at most
  * @param listConcurrency parallel requests of a long listing; 1 if the bucket ignores {@link
  *     Bucket.Listing#after}
- * @param parallelParts of a file that are sent at a time; with 1 they are sent in order
+ * @param parallelParts how many parts of a file are sent concurrently; with 1 they are sent in
+ *     order
  * @param largestCopy in bytes for {@link Bucket#copy}; larger objects are read and written again
  */
 public record BucketSettings(
@@ -36,7 +37,7 @@ public record BucketSettings(
     /**
      * Normalizes a configured prefix: empty, or with a slash at the end and none at the start.
      *
-     * @param key of the configuration, for the error
+     * @param key the configuration key, for the error message
      * @throws IOException if no object can have this prefix
      */
     public static String prefix(String key, String configured) throws IOException {

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * An object store over a {@link Bucket}.
+ * Implements an object store on top of a cloud provider's {@link Bucket}.
  *
  * <p>Requests are retried while the server is busy or unreachable, or breaks off a response. Large
  * objects are written in parts. A rename copies first and then deletes. Calls block; on virtual
@@ -53,7 +53,7 @@ public abstract class BucketStore implements ObjectStore {
     private final BucketListing listing;
 
     /**
-     * Makes a store without sending a request.
+     * Creates a store without sending a request.
      *
      * @param bucket closed with this store
      */
@@ -74,7 +74,7 @@ public abstract class BucketStore implements ObjectStore {
         listing.check();
     }
 
-    /** As {@link #checkAccess}, and closes this store if that fails. */
+    /** Calls {@link #checkAccess}, and closes this store if that fails. */
     protected final void checkAccessOrClose() throws IOException {
         try {
             checkAccess();

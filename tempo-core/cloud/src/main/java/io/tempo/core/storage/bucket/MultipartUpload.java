@@ -10,8 +10,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One object that is written in parts, each of which is retried on its own. Closing before {@link
- * #complete} discards the parts; those of a killed process stay until the bucket expires them.
+ * Writes one object in parts, each of which is retried separately. Closing before {@link #complete}
+ * discards the parts; those of a killed process stay until the bucket expires them.
  */
 final class MultipartUpload implements AutoCloseable {
 
@@ -45,7 +45,7 @@ final class MultipartUpload implements AutoCloseable {
         uploadedBytes.addAndGet(content.length());
     }
 
-    /** Makes the object visible, and checks its size; call when all parts are there. */
+    /** Makes the object visible, and checks its size. Call it once all parts are uploaded. */
     void complete() throws IOException {
         try {
             client.write("write", key, (_, _) -> upload.complete());

@@ -15,8 +15,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a dead connection or a silent bucket from holding a read for {@link Bucket#SILENCE}, which
- * is as long as a query may take.
+ * Prevents a dead connection or an unresponsive bucket from blocking a read for {@link
+ * Bucket#SILENCE}, which is as long as a query may take.
  *
  * <p>A read that stalls is sent again on a new connection. The first keeps running, since the
  * bucket may only be slow. With {@code hedge_requests_at}, a slow read is also repeated at that
@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 final class ReadWatchdog {
 
     /**
-     * For callers on platform threads. Virtual threads are not preempted, so a lease's read would
-     * otherwise wait for the computations of queries.
+     * Runs the reads of callers on platform threads. Virtual threads are not preempted, so a
+     * lease's read would otherwise wait for the computations of queries.
      */
     private static final ExecutorService PLATFORM_THREADS =
             Executors.newCachedThreadPool(

@@ -18,7 +18,7 @@ public record RequestPayload(long length, Supplier<InputStream> streams) {
     /** The media type of all objects. */
     public static final String CONTENT_TYPE = "application/octet-stream";
 
-    /** These bytes, without a copy. */
+    /** Wraps an array without copying it. */
     public static RequestPayload of(byte[] bytes) {
         return of(bytes, bytes.length);
     }

@@ -17,8 +17,8 @@ public final class ResponseBodyReader {
     /**
      * Reads a body to its end.
      *
-     * @param announced its {@code Content-Length}; null if it has none
-     * @throws BucketException that is transient if the body is cut short
+     * @param announced the response's {@code Content-Length}; null if it has none
+     * @throws BucketException a transient one, if the body is truncated
      */
     public static byte[] read(InputStream body, Long announced) throws BucketException {
         if (announced != null && announced > MAX_ARRAY) {

@@ -30,7 +30,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The requests that are made of one GCS bucket. The version of an object is its generation. */
+/**
+ * Implements {@link Bucket} for Google Cloud Storage. The version of an object is its generation.
+ */
 final class GcsBucket implements Bucket {
 
     private static final Logger LOG = LoggerFactory.getLogger(GcsBucket.class);
@@ -165,7 +167,7 @@ final class GcsBucket implements Bucket {
     /**
      * Writes properties and content in one request.
      *
-     * @param generation that is replaced; null for any
+     * @param generation the generation that the write must replace; null for any
      */
     private StorageObject insert(StorageObject properties, RequestPayload content, Long generation)
             throws IOException {

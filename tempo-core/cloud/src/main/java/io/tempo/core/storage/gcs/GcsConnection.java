@@ -36,10 +36,12 @@ import java.net.URISyntaxException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 
-/** Makes a client of the JSON API. It does not retry: {@link GcsObjectStore} does. */
+/** Creates a client of the GCS JSON API. The client does not retry: {@link GcsObjectStore} does. */
 final class GcsConnection {
 
-    /** More reads than these wait for one another; the poller alone makes fifty at a time. */
+    /**
+     * The size of the connection pool. The block list poller alone sends fifty requests at a time.
+     */
     private static final int MAX_CONNECTIONS = 256;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -49,7 +51,7 @@ final class GcsConnection {
 
     /**
      * @param credentials null to send none
-     * @param silence how long the server may send nothing
+     * @param silence the idle timeout: how long the server may send nothing
      */
     static Storage open(
             String key,

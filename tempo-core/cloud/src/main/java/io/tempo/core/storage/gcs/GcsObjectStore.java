@@ -15,14 +15,17 @@ import io.tempo.core.storage.bucket.RequestMetrics;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Objects in a bucket of Google Cloud Storage, as {@code storage.trace.gcs} configures it. */
+/** The object store on Google Cloud Storage, configured by {@code storage.trace.gcs}. */
 public final class GcsObjectStore extends BucketStore {
 
     /** Begins at a second, because GCS throttles an object that is written more often. */
     private static final BackoffConfig BACKOFF =
             new BackoffConfig(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
-    /** A copy is one request, which may time out for larger objects. */
+    /**
+     * The largest object that is copied on the server. A copy is one request, which may time out
+     * for larger ones.
+     */
     private static final long LARGEST_COPY = 256 << 20;
 
     private GcsObjectStore(GcsBucket bucket, BucketSettings settings, RequestMetrics metrics) {
@@ -32,7 +35,7 @@ public final class GcsObjectStore extends BucketStore {
     /**
      * Connects with Application Default Credentials, and checks that the bucket can be listed.
      *
-     * @param key of the block, for errors: {@code storage.trace.gcs}
+     * @param key the configuration key, for error messages: {@code storage.trace.gcs}
      * @throws IOException naming the key that is wrong, or the bucket and the server's response
      */
     public static GcsObjectStore open(String key, GcsConfig config, MeterRegistry metrics)
@@ -46,7 +49,7 @@ public final class GcsObjectStore extends BucketStore {
     /**
      * @param credentials null to send none
      * @param backoff begins with the least time between two writes of an object
-     * @param silence how long the server may send nothing
+     * @param silence the idle timeout: how long the server may send nothing
      */
     static GcsObjectStore open(
             String key,

@@ -6,7 +6,7 @@ import io.tempo.core.storage.bucket.RequestPayload;
 
 import java.io.InputStream;
 
-/** A {@link RequestPayload} as the body of a request of Google's client. */
+/** Adapts a {@link RequestPayload} to the request body of Google's HTTP client. */
 final class PayloadContent extends AbstractInputStreamContent {
 
     private final RequestPayload payload;

@@ -28,7 +28,7 @@ final class ResumableUpload implements Bucket.Upload {
 
     private static final int INCOMPLETE = 308;
 
-    /** Not found, expired, cancelled. */
+    /** The HTTP statuses of a session that is not found, expired or cancelled. */
     private static final Set<Integer> GONE = Set.of(404, 410, 499);
 
     private final Storage client;

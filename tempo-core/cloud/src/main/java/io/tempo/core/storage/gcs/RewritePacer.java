@@ -8,9 +8,9 @@ import io.tempo.core.storage.bucket.BucketException;
 import java.time.Duration;
 
 /**
- * Spaces this process's changes of one object. GCS allows one a second to an object name, and
- * answers 429 to more (Cloud Storage documentation, "Quotas & limits"). Changes by other processes
- * are still throttled, and retried. Thread-safe.
+ * Limits how often this process changes one object. GCS allows one change per second to an object
+ * name, and returns 429 for more (Cloud Storage documentation, "Quotas & limits"). Changes by other
+ * processes can still be throttled, and are then retried. Thread-safe.
  */
 final class RewritePacer {
 

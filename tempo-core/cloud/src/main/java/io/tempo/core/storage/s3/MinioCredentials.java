@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The credentials in MinIO's environment variables, if the AWS SDK finds none. The first request
- * decides: the SDK's search takes seconds outside AWS, and a later failure to renew a role's
- * credentials must not change the identity. Thread-safe.
+ * Provides the credentials in MinIO's environment variables if the AWS SDK finds none. The first
+ * request decides: the SDK's search takes seconds outside AWS, and a later failure to renew a
+ * role's credentials must not change the identity. Thread-safe.
  */
 final class MinioCredentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
@@ -26,7 +26,7 @@ final class MinioCredentials implements AwsCredentialsProvider, SdkAutoCloseable
     private final AwsCredentialsProvider sdk;
     private final AwsCredentials minio;
 
-    /** Null before the first request. */
+    /** The provider in use; null before the first request. */
     private volatile AwsCredentialsProvider chosen;
 
     private MinioCredentials(AwsCredentialsProvider sdk, AwsCredentials minio) {

@@ -45,7 +45,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The requests that are made of one S3 bucket, each with its headers and time limit. */
+/** Implements {@link Bucket} for S3, and sets each request's headers and timeout. */
 final class S3Bucket implements Bucket {
 
     private static final Logger LOG = LoggerFactory.getLogger(S3Bucket.class);
@@ -337,7 +337,7 @@ final class S3Bucket implements Bucket {
         return true;
     }
 
-    /** Deletes one version of an object for good, or the object if {@code versionId} is null. */
+    /** Permanently deletes one version of an object, or the object if {@code versionId} is null. */
     private void delete(String name, String versionId) throws BucketException {
         DeleteObjectRequest.Builder request =
                 DeleteObjectRequest.builder().bucket(bucket).key(name).versionId(versionId);

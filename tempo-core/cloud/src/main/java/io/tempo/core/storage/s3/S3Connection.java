@@ -59,7 +59,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Makes a client of a configuration. It does not retry: {@link S3ObjectStore} does.
+ * Creates an S3 client from a configuration. The client does not retry: {@link S3ObjectStore} does.
  *
  * <p>Over Apache's HTTP client, whose calls block, which virtual threads make cheap: it keeps as
  * many connections as there are reads at a time, where {@code HttpURLConnection} keeps five and
@@ -67,7 +67,9 @@ import javax.net.ssl.SSLParameters;
  */
 final class S3Connection {
 
-    /** More reads than these wait for one another; the poller alone makes fifty at a time. */
+    /**
+     * The size of the connection pool. The block list poller alone sends fifty requests at a time.
+     */
     private static final int MAX_CONNECTIONS = 256;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -101,7 +103,8 @@ final class S3Connection {
                             .forcePathStyle(endpoint.pathStyle())
                             .serviceConfiguration(
                                     S3Configuration.builder().chunkedEncodingEnabled(false).build())
-                            // What only newer servers know is used only where S3 demands it.
+                            // Older servers lack the newer checksums, so use them only where S3
+                            // requires them.
                             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                             // Older servers demand Content-MD5 for a batch of deletions.

@@ -15,8 +15,8 @@ import java.util.Set;
 import javax.xml.stream.XMLStreamException;
 
 /**
- * Classifies the SDK's exceptions. S3 answers with the name of what is wrong, never with a secret,
- * and neither does the SDK.
+ * Classifies the exceptions of the AWS SDK. Their messages are safe to log, since neither S3 nor
+ * the SDK quotes secrets.
  */
 final class S3Failures {
 
@@ -49,7 +49,9 @@ final class S3Failures {
         return new BucketException(broken ? Kind.TRANSIENT : Kind.OTHER, e.getMessage(), e);
     }
 
-    /** The same for a conditional write (Amazon S3 user guide, "Conditional writes"). */
+    /**
+     * Classifies the failure of a conditional write (Amazon S3 user guide, "Conditional writes").
+     */
     static BucketException ofConditional(BucketException e) {
         if (e.kind() != Kind.TRANSIENT && e.getCause() instanceof AwsServiceException refused) {
             if (refused.statusCode() == CONFLICT) {

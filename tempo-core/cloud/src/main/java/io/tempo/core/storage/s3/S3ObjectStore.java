@@ -21,10 +21,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 
-/**
- * Objects in a bucket of Amazon S3 or of a server that speaks its protocol, as {@code
- * storage.trace.s3} configures it.
- */
+/** The object store on Amazon S3 or a compatible server, configured by {@code storage.trace.s3}. */
 public final class S3ObjectStore extends BucketStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(S3ObjectStore.class);
@@ -35,7 +32,7 @@ public final class S3ObjectStore extends BucketStore {
     /**
      * Settings that only tests change.
      *
-     * @param parts how objects are cut that are written in parts
+     * @param parts the part sizes of multipart uploads
      * @param largestCopy bytes of the largest object that the server copies at once
      * @param silence how long the server may send nothing before the request counts as failed
      */
@@ -56,7 +53,7 @@ public final class S3ObjectStore extends BucketStore {
     /**
      * Connects, and makes sure that the bucket can be listed.
      *
-     * @param key of the block, for errors: {@code storage.trace.s3}
+     * @param key the configuration key, for error messages: {@code storage.trace.s3}
      * @param metrics where requests are measured
      * @throws IOException naming the key that is wrong, or the bucket and what the server said
      */
@@ -90,7 +87,7 @@ public final class S3ObjectStore extends BucketStore {
     }
 
     /**
-     * Makes sure that the bucket can be listed.
+     * Connects, and checks that the bucket can be listed.
      *
      * @param elsewhere whether it may be in another region than the endpoint says
      */

@@ -29,7 +29,10 @@ final class S3RegionDiscovery implements ExecutionInterceptor {
 
     private static final Pattern ELEMENT = Pattern.compile("<Region>\\s*([^<\\s]+)\\s*</Region>");
 
-    /** As in {@code the region 'us-east-1' is wrong; expecting 'nl-ams'}. */
+    /**
+     * Extracts the region from a message such as {@code the region 'us-east-1' is wrong; expecting
+     * 'nl-ams'}.
+     */
     private static final Pattern MESSAGE = Pattern.compile("expecting '([^']+)'");
 
     /** The region that an error response named last; null if none did. */

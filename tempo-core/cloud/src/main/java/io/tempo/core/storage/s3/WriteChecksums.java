@@ -31,7 +31,7 @@ final class WriteChecksums {
         /**
          * Sends it.
          *
-         * @param md5 of the body, in Base64; null to send none
+         * @param md5 the body's MD5 in Base64; null to send none
          */
         T send(String md5);
     }

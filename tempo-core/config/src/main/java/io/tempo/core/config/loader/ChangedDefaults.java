@@ -16,7 +16,7 @@ final class ChangedDefaults {
     private ChangedDefaults() {}
 
     /**
-     * One line for each such key.
+     * Returns one line for each omitted key whose default has changed.
      *
      * @param isOld whether the file is certainly one of Tempo 2; otherwise only the receivers that
      *     it names are checked
@@ -30,7 +30,10 @@ final class ChangedDefaults {
         return warnings;
     }
 
-    /** One line for each receiver whose address depends on Tempo's version, as a new list. */
+    /**
+     * Returns a new list with one line for each receiver whose default address depends on Tempo's
+     * version.
+     */
     static List<String> receivers(YamlTree file, boolean isOld) {
         List<String> warnings = new ArrayList<>();
         if (file.get(RECEIVERS) instanceof YamlTree receivers && !receivers.entries.isEmpty()) {
@@ -57,7 +60,9 @@ final class ChangedDefaults {
         return (SchemaNode.Block) distributor.child("receivers");
     }
 
-    /** One line for each other key of a file of Tempo 2. */
+    /**
+     * Returns one line for each changed default of a Tempo 2 file that does not concern a receiver.
+     */
     static List<String> others(YamlTree file) {
         List<String> warnings = new ArrayList<>();
         if (file.get("server.http_listen_port") == null) {

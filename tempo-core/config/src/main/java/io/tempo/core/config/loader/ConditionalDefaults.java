@@ -13,7 +13,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Defaults that depend on other keys. A written value always wins.
+ * Applies the configuration defaults that depend on other keys. An explicitly set value always
+ * wins.
  *
  * <ul>
  *   <li>Without a file, span metrics and service graphs are generated, and exceptions in logs are
@@ -83,7 +84,10 @@ public final class ConditionalDefaults {
         new ConditionalDefaults(values, defaults).apply(file, remoteClients);
     }
 
-    /** One line for each key that is not among the written ones, and whose default a file changes. */
+    /**
+     * Returns one line for each key that is not set explicitly, and whose default depends on having
+     * a configuration file.
+     */
     static List<String> changedByFile(Set<String> written) {
         List<String> lines = new ArrayList<>();
         for (Map.Entry<String, Object> without : WITHOUT_FILE) {
@@ -146,7 +150,10 @@ public final class ConditionalDefaults {
         limitBurst(values.section("overrides").section("defaults").section("ingestion"));
     }
 
-    /** A written rate does not get the unlimited burst, which would defeat it. */
+    /**
+     * Limits the burst if a rate is set explicitly. The unlimited default burst would defeat that
+     * rate.
+     */
     static void limitBurst(Section ingestion) {
         String burst = "burst_size_bytes";
         if (ingestion.isWritten("rate_limit_bytes")
@@ -192,7 +199,7 @@ public final class ConditionalDefaults {
         return section;
     }
 
-    /** Also replaces a value that says nothing. */
+    /** Sets a default, which also replaces an explicitly empty value. */
     private void setIfEmpty(String path, String value) {
         defaults.setAt(path, value);
         if (values.at(path).equals("")) {

@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What single keys cannot tell. Errors: values that contradict each other. Blockers: a document
- * without fault with which the chosen target cannot start. Warnings: what is likely a mistake.
+ * Validates a configuration across keys. Errors are values that contradict each other. Blockers are
+ * valid settings with which the chosen target cannot start. Warnings are likely mistakes.
  */
 final class ConfigChecks {
 

@@ -8,7 +8,7 @@ import io.tempo.core.config.schema.YamlNode;
 
 import java.util.Set;
 
-/** The files of Tempo that can be migrated. */
+/** The kinds of Tempo configuration file that can be migrated. */
 public enum ConfigFileKind {
     /** The file of {@code -config.file}. */
     MAIN,

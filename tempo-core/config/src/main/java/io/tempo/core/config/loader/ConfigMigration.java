@@ -23,7 +23,7 @@ public final class ConfigMigration {
 
     private static final String DEFAULTS = "overrides.defaults";
 
-    /** A compactor after its settings have moved. */
+    /** The schema of a compactor block whose settings have all been moved elsewhere. */
     private static final SchemaNode.Block NO_KEYS =
             new SchemaNode.Block(
                     "", SchemaNode.Mark.HONOURED, SchemaNode.Shape.ONE, Map.of(), List.of());
@@ -56,7 +56,7 @@ public final class ConfigMigration {
      * Migrates a main configuration or a file of per-tenant limits. One of Tempo 3 keeps its keys
      * and values.
      *
-     * @param source its name in messages
+     * @param source the file's name in messages
      * @throws ConfigException if it is another file, has unknown keys, or contradicts itself
      */
     public static Result migrate(String source, String yaml) {
@@ -80,7 +80,7 @@ public final class ConfigMigration {
     /**
      * A file that was converted in memory.
      *
-     * @param root its keys keep their positions in the file
+     * @param root the converted document, whose keys keep their positions in the file
      */
     record Converted(YamlNode.Mapping root, List<String> notes) {}
 
@@ -95,7 +95,7 @@ public final class ConfigMigration {
         return migration.converted(root);
     }
 
-    /** Likewise for the block {@code overrides} of a file of per-tenant limits. */
+    /** Converts the block {@code overrides} of a per-tenant overrides file in memory. */
     static Optional<Converted> convertTenants(YamlNode.Mapping root, YamlNode.Mapping tenants) {
         ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
         migration.tenants(tenants);
@@ -292,7 +292,7 @@ public final class ConfigMigration {
     }
 
     /**
-     * @param path of the block in the file, with a dot
+     * @param path the block's path in the file, with a dot
      * @param general the same as {@link RetiredKeys} knows it
      * @param hasEffect false within blocks that this server ignores, such as {@code memberlist}
      */

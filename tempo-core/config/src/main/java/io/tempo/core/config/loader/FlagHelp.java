@@ -9,7 +9,8 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 
 /**
- * The text of {@code tempo help flags}: the common ones explained, then the others with their keys.
+ * Builds the text of {@code tempo help flags}: the common flags with explanations, then the others
+ * with their keys.
  */
 final class FlagHelp {
 

@@ -95,7 +95,7 @@ final class InheritedLimits {
         });
     }
 
-    /** One line for each inherited key that Tempo 2 would not inherit. */
+    /** Returns one warning for each inherited key that Tempo 2 would not inherit. */
     List<String> warnings() {
         return differing.entrySet().stream()
                 .filter(key -> !key.getValue().isEmpty())

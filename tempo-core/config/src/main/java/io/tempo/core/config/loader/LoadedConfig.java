@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The result of parsing a command line.
+ * The loaded configuration of a process, with its warnings and what its command line asks for.
  *
  * @param mode the requested action
  * @param config the configuration; with {@link Mode#VERSION}, {@link Mode#HELP} and {@link
@@ -53,7 +53,9 @@ public record LoadedConfig(
         return isConverted ? Optional.of(config.backendWorker().compaction().blockRetention()) : Optional.empty();
     }
 
-    /** One line for each default in force that would be another without a configuration file. */
+    /**
+     * Returns one line for each default in effect that would differ without a configuration file.
+     */
     public List<String> defaultsChangedByFile() {
         return zeroConfig ? List.of() : ConditionalDefaults.changedByFile(positions.keySet());
     }

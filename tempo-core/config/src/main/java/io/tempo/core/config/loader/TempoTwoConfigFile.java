@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A configuration file of Tempo 2 that a server converts in memory. Unlike {@code config migrate},
- * nobody reads the result before it runs, so a file is refused if the server could be ready and
+ * Converts a Tempo 2 configuration file in memory when the server starts. Unlike with {@code config
+ * migrate}, no person reviews the result, so a file is refused if the server could be ready and
  * still miss spans.
  *
  * @param root the converted document

@@ -25,16 +25,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The limits of single tenants, as {@code overrides.per_tenant_override_config} names a file of
- * them.
+ * The per-tenant limits from the file that {@code overrides.per_tenant_override_config} names.
  *
  * @param byTenant limits by tenant id; {@code *} is for tenants that are not named
  * @param sections the same limits by key; not to be changed
  * @param withDefaultRetention the entries that leave out {@code block_retention}, where either the
  *     defaults or {@code *} leave it to the worker. They keep the blocks that its default spares,
  *     even if they have inherited a longer retention
- * @param warnings what has no effect, or is likely a mistake
- * @param yaml the same as text, for the status page; "" if there are none
+ * @param warnings the settings that have no effect, or are likely mistakes
+ * @param yaml the limits as text, for the status page; "" if there are none
  */
 public record TenantLimits(
         Map<String, OverrideLimits> byTenant,
@@ -43,7 +42,7 @@ public record TenantLimits(
         List<ConfigProblem> warnings,
         String yaml) {
 
-    /** No tenant has limits of its own. */
+    /** The instance in which no tenant has overrides. */
     public static final TenantLimits NONE =
             new TenantLimits(Map.of(), Map.of(), Set.of(), List.of(), "");
 
@@ -54,7 +53,7 @@ public record TenantLimits(
      * Reads the file.
      *
      * @param file path
-     * @return its text
+     * @return the file's text
      * @throws ConfigException if it cannot be read
      */
     public static String read(String file) {

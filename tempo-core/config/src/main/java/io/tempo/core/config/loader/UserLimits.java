@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  */
 public final class UserLimits {
 
-    /** The largest document. */
+    /** The size limit of a document. */
     public static final int MAX_BYTES = 128 << 10;
 
     /** Sets nothing. */

@@ -49,7 +49,7 @@ final class YamlTree {
         return tree;
     }
 
-    /** Where one of its own keys was written. */
+    /** Returns the position of one of this mapping's direct keys in the file. */
     Position position(String key) {
         return positions.getOrDefault(key, NOWHERE);
     }
@@ -112,7 +112,7 @@ final class YamlTree {
         return owner instanceof YamlTree tree ? tree.entries.remove(path.substring(dot + 1)) : null;
     }
 
-    /** The document as it was parsed, with the edits. What was added has this position. */
+    /** Returns the parsed document with the edits applied. Added nodes get the given position. */
     YamlNode.Mapping toNode(Position added) {
         List<YamlNode.Entry> nodes = new ArrayList<>();
         entries.forEach((key, value) -> {
@@ -154,7 +154,7 @@ final class YamlTree {
         return text.isEmpty() ? "\n" : " " + text + "\n";
     }
 
-    /** Whole lines for a block, otherwise one value without a line end. */
+    /** Formats a value as YAML: whole lines for a block, otherwise one value without a line end. */
     private static String write(Object value) {
         return switch (value) {
             case YamlNode.Scalar scalar ->

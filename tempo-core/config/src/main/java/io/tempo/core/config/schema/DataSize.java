@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Amounts of data as people write them: {@code 50GiB}, {@code 1.5 TB}, {@code 200G}, or a number of
+ * Parses and formats data sizes such as {@code 50GiB}, {@code 1.5 TB}, {@code 200G}, or a number of
  * bytes.
  */
 final class DataSize {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * document expects text.
  *
  * @param marked the document
- * @param values by the numbers of their marks
+ * @param values the values of the references, by the numbers of their placeholders
  */
 public record ExpandedText(String marked, ValuePlaceholders marks, List<String> values) {
 
@@ -23,7 +23,7 @@ public record ExpandedText(String marked, ValuePlaceholders marks, List<String> 
         return new ExpandedText(text, ValuePlaceholders.notIn(text, List.of()), List.of());
     }
 
-    /** A document whose references stand for their own text, wherever they are. */
+    /** Creates a document in which environment references stay as literal text. */
     public static ExpandedText keepingReferences(String text) {
         ValuePlaceholders marks = ValuePlaceholders.notIn(text, List.of());
         List<String> values = new ArrayList<>();
@@ -42,7 +42,7 @@ public record ExpandedText(String marked, ValuePlaceholders marks, List<String> 
         return marks.isIn(part);
     }
 
-    /** A part of the document with its values. */
+    /** Replaces the placeholders in a part of the document by their values. */
     public String fill(String part) {
         return marks.fill(part, values);
     }

@@ -14,7 +14,7 @@ public final class ExpandedValues {
     /**
      * Interprets the values of a node.
      *
-     * @param schema of the node; null for unknown keys
+     * @param schema the node's schema; null for unknown keys
      * @throws ConfigException if a block of keys is expected and the value is not YAML
      */
     public static YamlNode decide(YamlNode node, SchemaNode schema) {

@@ -21,7 +21,7 @@ public final class RetiredKeys {
             "microservices mode needs ingest.kafka and a backend-scheduler";
 
     /**
-     * What replaces a target of Tempo 2.
+     * The Tempo 3 target that replaces a target of Tempo 2.
      *
      * @param advice what else has to change
      */
@@ -49,7 +49,7 @@ public final class RetiredKeys {
         }
     }
 
-    /** Old and new paths. */
+    /** Maps the old path of each renamed key to its new path. */
     private static final Map<String, String> RENAMED =
             Map.of(
                     "distributor.max_span_attr_byte",
@@ -166,7 +166,7 @@ public final class RetiredKeys {
         return Optional.ofNullable(TARGETS.get(target));
     }
 
-    /** What to do about a value that only Tempo 2 accepts. */
+    /** Returns advice for a value that only Tempo 2 accepts. */
     static Optional<String> adviceOnValue(String path, Object value) {
         if (path.equals("target")) {
             return successorOfTarget((String) value)

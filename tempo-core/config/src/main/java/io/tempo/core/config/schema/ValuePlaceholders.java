@@ -39,9 +39,9 @@ record ValuePlaceholders(char open, char pad) {
     }
 
     /**
-     * The mark of a value.
+     * Returns the placeholder (mark) of a value.
      *
-     * @param length in characters, if that is enough for it
+     * @param length the wanted length in characters; the mark is longer if that is too short
      */
     String mark(int value, int length) {
         return ""

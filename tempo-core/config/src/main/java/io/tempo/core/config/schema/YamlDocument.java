@@ -33,7 +33,7 @@ public final class YamlDocument {
 
     private final String source;
 
-    /** Of everything in it; null where that has places of its own. */
+    /** The position that is reported for all nodes; null if they have positions of their own. */
     private final Position place;
 
     private final ExpandedText text;
@@ -49,7 +49,7 @@ public final class YamlDocument {
     /**
      * Reads one document whose root is a mapping.
      *
-     * @param source its name in messages
+     * @param source the document's name in messages
      * @return an empty mapping for an empty document
      * @throws ConfigException if it is not YAML, not a mapping, too large, or repeats a key
      */
@@ -100,7 +100,7 @@ public final class YamlDocument {
      * Reads the value of an environment variable that stands for a block, a list or a number. Its
      * first line may count on the column in which the reference stands.
      *
-     * @param place of the reference, and so of everything in the value
+     * @param place the position of the reference, which is reported for everything in the value
      * @throws ConfigException if it is not YAML
      */
     static YamlNode parseValue(Position place, String value) {
@@ -236,7 +236,7 @@ public final class YamlDocument {
         };
     }
 
-    /** In {@code [${NAME}]} a value may have several items. */
+    /** Expands a list item. In {@code [${NAME}]}, one variable may supply several items. */
     private static List<YamlNode> items(YamlNode item) {
         if (item instanceof YamlNode.Scalar s && s.expanded() && s.text().indexOf(',') >= 0) {
             try {
@@ -283,8 +283,8 @@ public final class YamlDocument {
     }
 
     /**
-     * What is written beside {@code <<} wins over what it merges, and an earlier source over a
-     * later.
+     * Applies a {@code <<} merge. Keys next to {@code <<} win over merged ones, and an earlier
+     * source wins over a later one.
      */
     private void merge(Node from, Map<String, YamlNode.Entry> into, int depth) {
         switch (ExpandedValues.yaml(convert(from, depth + 1))) {

@@ -99,7 +99,7 @@ public final class IndexFile implements Cacheable {
         return open(key, reader, cache, TAIL_BYTES);
     }
 
-    /** As {@link #open(String, RangeReader, IndexCache)}, with another length of the first read. */
+    /** Opens a file with a custom length of the first read. */
     public static IndexFile open(String key, RangeReader reader, IndexCache cache, int tailBytes)
             throws IOException {
         long size = reader.size();
@@ -168,7 +168,7 @@ public final class IndexFile implements Cacheable {
         return key;
     }
 
-    /** Its bytes when it was opened. */
+    /** Returns the file's size when it was opened. */
     public long size() {
         return reader.size();
     }
@@ -183,7 +183,9 @@ public final class IndexFile implements Cacheable {
         return head.members();
     }
 
-    /** The number of a block among the members; -1 if it is none, or has changed since. */
+    /**
+     * Returns a block's number among the members; -1 if it is not a member, or has changed since.
+     */
     public int memberOf(BlockMeta meta) {
         Integer number = memberNumbers.get(meta.blockId());
         if (number == null) {
@@ -278,13 +280,13 @@ public final class IndexFile implements Cacheable {
         cache.get(key, new PageLocationKey(headChecksum, page), StoredPage.class, stored::copy);
     }
 
-    /** What a decoder makes of a page. It is cached under its type. */
+    /** Decodes a page, and caches the result under its type. */
     public <T extends Cacheable> T decoded(
             String part, int page, Class<T> type, PageDecoder<T> decoder) throws IOException {
         return cache.get(key, pageKey(part, page, type), type, () -> decode(part, page, decoder));
     }
 
-    /** What a decoder makes of a page, without the cache. */
+    /** Decodes a page without using the cache. */
     public <T> T decode(String part, int page, PageDecoder<T> decoder) throws IOException {
         ByteBuffer content = page(part, page);
         try {

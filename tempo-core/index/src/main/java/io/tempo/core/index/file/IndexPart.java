@@ -107,7 +107,7 @@ public interface IndexPart {
         }
     }
 
-    /** The part of one block in the making. For one thread. */
+    /** The part of one block in the making. Not thread-safe. */
     interface Builder extends Closeable {
         /**
          * Whether its tables and attributes include log records. A part that counts spans must not

@@ -99,7 +99,7 @@ public final class IndexWriter {
         return add(part, append(StoredPage.of(content)));
     }
 
-    /** As {@link #page}, for content that does not compress. */
+    /** Adds a page like {@link #page}, but without compression. */
     public int rawPage(String part, byte[] content) throws IOException {
         return add(part, append(StoredPage.raw(content)));
     }
@@ -150,7 +150,8 @@ public final class IndexWriter {
     }
 
     /**
-     * As {@link #append}, for a part with a limit of its own: {@link #spareBytes} stay the same.
+     * Appends a page of a part that has its own size limit, so that {@link #spareBytes} stays the
+     * same.
      */
     public IndexPage appendBeyondLimit(StoredPage stored) throws IOException {
         maxBytes = LongMath.saturatedAdd(maxBytes, stored.length());

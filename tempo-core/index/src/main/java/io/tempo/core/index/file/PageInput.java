@@ -98,7 +98,7 @@ public final class PageInput {
         return value;
     }
 
-    /** As {@link #readBytes}, without a copy. */
+    /** Reads like {@link #readBytes}, but without copying. */
     public ByteBuffer readSlice() throws IOException {
         int length = readCount();
         bytes.position(bytes.position() + length);

@@ -57,7 +57,7 @@ public final class PageOutput {
         writeRaw(value, 0, value.length);
     }
 
-    /** Likewise, a range of them. */
+    /** Writes a range of raw bytes. */
     public void writeRaw(byte[] value, int offset, int length) {
         reserve(length);
         System.arraycopy(value, offset, bytes, size, length);

@@ -30,7 +30,7 @@ public record StoredPage(ByteBuffer bytes, int rawLength) implements Cacheable {
                 : raw(content);
     }
 
-    /** For content that does not compress. */
+    /** Creates an uncompressed page. */
     public static StoredPage raw(byte[] content) {
         return new StoredPage(ByteBuffer.wrap(content), content.length);
     }
@@ -47,7 +47,7 @@ public record StoredPage(ByteBuffer bytes, int rawLength) implements Cacheable {
         return length();
     }
 
-    /** Its bytes in the file. */
+    /** Returns the page's length in the file. */
     public int length() {
         return bytes.limit();
     }

@@ -47,7 +47,10 @@ public final class FlatScan {
     /** Up to this size, all chunks are fetched with the dictionaries, which saves a round trip. */
     private static final int SMALL_BYTES = 256 << 10;
 
-    /** For smaller row groups, {@code compare()} scans the block, which avoids sampling. */
+    /**
+     * The smallest row group on which {@code compare()} uses the flat table. On smaller ones it
+     * scans the block, which avoids sampling.
+     */
     private static final int LEAST_COMPARED_SPANS = 100_000;
 
     /** The columns that locate a span in the block. Filters never test them. */

@@ -317,7 +317,7 @@ final class RollupViewBuilder {
         return pages;
     }
 
-    /** As {@link PeriodAggregator#fewerExemplars}, for one tier. */
+    /** Applies {@link PeriodAggregator#fewerExemplars} to one tier. */
     Optional<byte[]> fewerExemplars(int tier, long maxBytes) {
         return tiers.get(tier).fewerExemplars(maxBytes);
     }

@@ -158,7 +158,7 @@ final class TierBuilder {
         }
     }
 
-    /** As {@link PeriodAggregator#fewerExemplars}; empty if the tier keeps no exemplars. */
+    /** Applies {@link PeriodAggregator#fewerExemplars}; empty if the tier keeps no exemplars. */
     Optional<byte[]> fewerExemplars(long maxBytes) {
         return periods == null ? Optional.empty() : periods.fewerExemplars(maxBytes);
     }

@@ -29,7 +29,7 @@ public final class SyntheticSpanTable implements TraceTable, ComputedFieldTable 
 
     private final Map<Intrinsic, StringColumn> computed = new EnumMap<>(Intrinsic.class);
 
-    /** By key, in whatever scope. */
+    /** The attributes by their key, regardless of scope. */
     public final Map<String, AttributeColumn> attributes = new HashMap<>();
 
     /**

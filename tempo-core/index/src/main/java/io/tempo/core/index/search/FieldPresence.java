@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * What an index file knows of one field, as sets of row groups. All other sets are subsets of
+ * An index file's information about one field, as sets of row groups. All other sets are subsets of
  * {@code present}.
  *
  * @param present the row groups that have the field

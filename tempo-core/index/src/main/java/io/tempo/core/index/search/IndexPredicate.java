@@ -9,10 +9,10 @@ import io.tempo.core.traceql.engine.TextComparison;
 import java.util.List;
 
 /**
- * What a row group must have for a query to find anything in it; {@link IndexPredicates} derives
- * this from the query. The operands of a condition need not hold for the same span: the condition
- * of <code>{ span.a = 1 &amp;&amp; span.b = 2 }</code> holds if one span has {@code a = 1} and
- * another has {@code b = 2}. Immutable.
+ * A condition that a row group must meet for a query to find anything in it; {@link
+ * IndexPredicates} derives it from the query. The operands of a condition need not hold for the
+ * same span: the condition of <code>{ span.a = 1 &amp;&amp; span.b = 2 }</code> holds if one span
+ * has {@code a = 1} and another has {@code b = 2}. Immutable.
  */
 public sealed interface IndexPredicate {
     /** Excludes nothing. */

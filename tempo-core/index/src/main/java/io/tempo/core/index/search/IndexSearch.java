@@ -27,7 +27,7 @@ import java.util.Map;
 public final class IndexSearch {
     private final IndexFile file;
 
-    /** What has to lie in the window of a query. */
+    /** Whether traces or span starts have to lie in the window of a query. */
     public enum Overlap {
         /** Any moment between the start and the end of a trace, as in searches. */
         TRACES,
@@ -175,7 +175,7 @@ public final class IndexSearch {
         return kept;
     }
 
-    /** As {@link #collect(BitSet, TagNames)}, for the values of a tag. */
+    /** Collects the values of a tag, like {@link #collect(BitSet, TagNames)}. */
     public BitSet collect(BitSet rowGroups, TagValues values) throws IOException {
         if (needsScan(values)) {
             return new BitSet();

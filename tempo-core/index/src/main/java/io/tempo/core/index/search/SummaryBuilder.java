@@ -166,7 +166,7 @@ final class SummaryBuilder {
         }
     }
 
-    /** What this summary lacks of the summaries that were added to it. */
+    /** Returns the values of the added summaries that this summary has no room for. */
     UnlistedValues lostValues() {
         Map<String, BitSet> lost = new TreeMap<>();
         fields.forEach((name, field) -> {

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the summaries of a group's blocks list, but the group's summary has no room for. Queries ask
- * the blocks' own indexes about it before they scan. Immutable.
+ * The values that the summaries of a group's blocks list, but the group's summary has no room for.
+ * Queries look them up in the blocks' own indexes before they scan. Immutable.
  *
  * @param allFields whether the group lists no fields at all
  * @param fields by name, the row groups whose own index lists the values

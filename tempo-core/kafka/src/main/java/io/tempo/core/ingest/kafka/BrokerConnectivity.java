@@ -30,7 +30,7 @@ final class BrokerConnectivity {
         this.nanoTime = nanoTime;
     }
 
-    /** A broker has responded, if only with an error. */
+    /** Records that a broker has responded, even if only with an error. */
     synchronized void responded() {
         failing = false;
         if (problem.isPresent()) {
@@ -39,7 +39,7 @@ final class BrokerConnectivity {
         }
     }
 
-    /** A request that needs no particular partition has reached no broker. */
+    /** Records that a request that any broker could answer has reached none. */
     synchronized void failed(String reason) {
         long now = nanoTime.getAsLong();
         if (!failing) {

@@ -30,7 +30,7 @@ final class DeduplicationWarmUp implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** After this time without a record, it checks whether the partition has a leader. */
+    /** After this time without a record, the warm-up checks whether the partition has a leader. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
 
     private final LogOffsetLookup log;

@@ -67,7 +67,7 @@ public final class DuplicateRecordDetector {
      * The first offset that can have an unexpired record when a reader arrives at a given one.
      * Blocks while Kafka is asked, and throws the exceptions of its consumer.
      *
-     * @param timestampMillis of the record at {@code offset}
+     * @param timestampMillis the timestamp of the record at {@code offset}
      */
     static long lookBack(
             LogOffsetLookup log, TopicPartition partition, long offset, long timestampMillis) {
@@ -107,7 +107,7 @@ public final class DuplicateRecordDetector {
         return !seen;
     }
 
-    /** An independent copy, for a reader that may have to go back. */
+    /** Returns an independent copy, for a reader that may have to rewind. */
     public DuplicateRecordDetector copy() {
         DuplicateRecordDetector copy = new DuplicateRecordDetector();
         generations.forEach((generation, set) -> copy.generations.put(generation, set.copy()));

@@ -42,7 +42,7 @@ final class FetchFlowControl {
         emptied.add(name);
     }
 
-    /** A poll has succeeded. */
+    /** Records that a poll has succeeded. */
     void polled() {
         emptied.clear();
     }

@@ -22,7 +22,7 @@ final class FirstRecordGate {
     /**
      * Waits until a record may be sent; {@link #answered} must follow.
      *
-     * @param deadlineNanos of {@link System#nanoTime}
+     * @param deadlineNanos a value of {@link System#nanoTime}
      * @return false if the deadline came first
      */
     boolean awaitTurn(int partition, long deadlineNanos) throws InterruptedException {

@@ -5,7 +5,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.function.BooleanSupplier;
 
-/** The metric by which each process says whether it can use the span log. Thread-safe. */
+/**
+ * The gauge by which each process reports whether it can reach the span log in Kafka. Thread-safe.
+ */
 public final class KafkaUpGauge {
 
     private KafkaUpGauge() {}

@@ -33,7 +33,7 @@ public final class LogOffsetLookup {
     private final Consumer<?, ?> consumer;
     private final Supplier<? extends Consumer<?, ?>> others;
 
-    // What prefetch has looked up.
+    // The offsets that prefetch() has looked up.
     private final Map<TopicPartition, Long> begins = new HashMap<>();
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private final Map<Long, Map<TopicPartition, OffsetAndTimestamp>> byTime = new HashMap<>();
@@ -64,9 +64,10 @@ public final class LogOffsetLookup {
     }
 
     /**
-     * Looks up the starts and ends of many partitions, and some times in them, with one request for
-     * each. The result keeps these offsets, so use it only briefly. What has timed out is looked up
-     * later for each partition, so that one partition's fault does not stop the others.
+     * Looks up the start and end offsets of many partitions, and their offsets at some times, with
+     * one request for each. The result caches these offsets, so use it only briefly. Lookups that
+     * time out are repeated later for each partition, so that one partition's fault does not stop
+     * the others.
      */
     public LogOffsetLookup prefetch(Collection<TopicPartition> partitions, List<Long> unixMillis) {
         LogOffsetLookup known = new LogOffsetLookup(consumer, others);

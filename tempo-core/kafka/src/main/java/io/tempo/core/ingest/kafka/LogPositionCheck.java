@@ -11,7 +11,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 import java.util.Optional;
 
 /**
- * The rule by which every reader checks its position in a Kafka partition.
+ * Checks whether a reader's position in a Kafka partition is still valid after the log may have
+ * lost records. All readers use this one rule.
  *
  * <p>A broker that loses the end of a log, as in a power failure, gives the same offsets to new
  * records. So a position is an offset with the leader epoch of the record before it, from which
@@ -33,8 +34,8 @@ public final class LogPositionCheck {
     /**
      * Up to where the log is still the one in which a position was taken.
      *
-     * @param divergence as Kafka has reported it for the position
-     * @param end of the log
+     * @param divergence the point of divergence that Kafka has reported for the position
+     * @param end the log's end offset
      * @return the position itself if no loss is known; else where the log diverges, with an epoch;
      *     or, if epochs do not tell, the earlier end of the log, without one
      */
@@ -47,7 +48,7 @@ public final class LogPositionCheck {
      * Whether the log has had another leader since a position was taken. Otherwise it cannot
      * diverge.
      *
-     * @param leaderEpoch of the current leader
+     * @param leaderEpoch the epoch of the current leader
      */
     public static boolean hasNewLeader(OffsetAndMetadata position, Optional<Integer> leaderEpoch) {
         return position.leaderEpoch().flatMap(old -> leaderEpoch.filter(e -> e > old)).isPresent();
@@ -58,7 +59,10 @@ public final class LogPositionCheck {
         return record.offset() < position.offset() && hasNewLeader(position, record.leaderEpoch());
     }
 
-    /** Where a partition diverges, if a consumer's failure says so. */
+    /**
+     * Returns the offset at which a partition's log has diverged, if a consumer's exception reports
+     * one.
+     */
     public static Optional<OffsetAndMetadata> divergence(
             OffsetOutOfRangeException failure, TopicPartition partition) {
         return failure instanceof LogTruncationException truncation

@@ -7,9 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a live-store reports in the metadata of its commits: it has no spans of the partition before
- * an offset, neither in memory nor on its disk. A redaction waits for this, and the partition's
- * next owner does not read the earlier records again. As text: {@code held=<offset> by=<instance>}.
+ * The offset before which a live-store holds no spans of a partition, in memory or on disk. The
+ * live-store reports it in the metadata of its commits, as {@code held=<offset> by=<instance>}. A
+ * redaction waits for it, and the partition's next owner does not read the earlier records again.
  * Versions up to 0.10 commit no metadata.
  *
  * @param offset a section begins there

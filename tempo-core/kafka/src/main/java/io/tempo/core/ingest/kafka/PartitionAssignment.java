@@ -26,7 +26,7 @@ final class PartitionAssignment {
     private final java.util.function.Consumer<LogPartition> gone;
     private final Map<Integer, LogPartition> partitions = new TreeMap<>();
 
-    /** Null before the first assignment. */
+    /** Receives the partition events; null before the first assignment. */
     private SpanLogListener listener;
 
     /** The partitions that are to be read, if no group assigns them. */

@@ -16,7 +16,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * How far a partition of the span log is in blocks, recorded in the bucket that has the blocks.
+ * Records up to which offset a partition of the span log has been written to blocks. It is stored
+ * in the bucket that has these blocks.
  *
  * <p>Kafka's committed offsets belong to a consumer group. Without this record, a new group name or
  * forgotten offsets would turn old records into blocks again, which duplicates spans and restores
@@ -91,7 +92,7 @@ public record PartitionCheckpoint(
         objects.put(key(topic, partition), Json.MAPPER.writeValueAsBytes(json));
     }
 
-    /** Where reading resumes. */
+    /** Returns the position at which reading resumes. */
     public OffsetAndMetadata position() {
         return new OffsetAndMetadata(offset, leaderEpoch, "");
     }
@@ -113,7 +114,10 @@ public record PartitionCheckpoint(
         return SpanLogTopic.isKnown(topic) && topicId.equals(topic.toString());
     }
 
-    /** As {@link SpanLogTopic#differ}. */
+    /**
+     * Returns whether the checkpoint belongs to a topic with another ID; see {@link
+     * SpanLogTopic#differ}.
+     */
     public boolean isOfAnotherTopic(Uuid topic) {
         return SpanLogTopic.isKnown(topic)
                 && !topicId.equals(Uuid.ZERO_UUID.toString())

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The records of one push on their way. One thread sends them and waits for the answers; Kafka's
- * client answers on any thread. Records that the topic finds too large are given back, to be sent
- * in smaller ones.
+ * Tracks the in-flight Kafka records of one push. One thread sends them and waits for the
+ * acknowledgements, which Kafka's client delivers on any thread. Records that are too large for the
+ * topic are returned, to be split and sent again.
  */
 final class PushDelivery {
 
     /**
-     * A record that the topic does not take.
+     * A record that the topic has refused as too large.
      *
-     * @param partition that it was for
-     * @param parts what it has
-     * @param bytes of its value
+     * @param partition the record's partition
+     * @param parts the record's content
+     * @param bytes the size of its value
      */
     record TooLarge(int partition, SpanLogEncoder.Parts parts, int bytes) {}
 
@@ -35,12 +35,12 @@ final class PushDelivery {
         this.onDone = onDone;
     }
 
-    /** One more record is on its way. */
+    /** Counts one more record as in flight. */
     synchronized void sending() {
         unanswered++;
     }
 
-    /** A record is answered; the failure is null if there is none. */
+    /** Completes one record; {@code failed} is null if it was acknowledged. */
     void answered(Exception failed) {
         boolean done;
         synchronized (this) {
@@ -73,7 +73,7 @@ final class PushDelivery {
         }
     }
 
-    /** What went wrong first; null if nothing has so far. */
+    /** Returns the first failure; null if there was none so far. */
     synchronized Exception failure() {
         return failure;
     }
@@ -88,7 +88,7 @@ final class PushDelivery {
     /**
      * Waits until all that was sent is answered.
      *
-     * @param deadlineNanos of {@link System#nanoTime}
+     * @param deadlineNanos a value of {@link System#nanoTime}
      * @return whether it is
      */
     synchronized boolean await(long deadlineNanos) throws InterruptedException {
@@ -102,7 +102,7 @@ final class PushDelivery {
         return true;
     }
 
-    /** No more records are sent. */
+    /** Marks that no more records will be sent. */
     void complete() {
         boolean done;
         synchronized (this) {

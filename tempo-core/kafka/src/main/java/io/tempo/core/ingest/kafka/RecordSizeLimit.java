@@ -23,7 +23,7 @@ final class RecordSizeLimit {
 
     /**
      * @param configured bytes of a value
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      */
     RecordSizeLimit(int configured, LongSupplier nanoTime) {
         this.configured = configured;

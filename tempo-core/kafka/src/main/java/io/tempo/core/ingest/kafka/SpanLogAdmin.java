@@ -52,7 +52,7 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     private static final Duration ANSWER = Duration.ofSeconds(15);
 
-    /** For requests that are repeated periodically, while other work waits. */
+    /** The timeout of periodic requests, which is short because other work waits for them. */
     private static final Duration POLLED = Duration.ofSeconds(3);
 
     /** How long a partition's leader is waited for, while the other partitions wait too. */
@@ -72,7 +72,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         this(kafka, clients, System::nanoTime);
     }
 
-    /** The same with another clock, as {@link System#nanoTime}. */
+    /** Creates the client with a custom monotonic clock. */
     public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients, LongSupplier nanoTime) {
         this.kafka = kafka;
         this.clients = clients;
@@ -181,7 +181,10 @@ public final class SpanLogAdmin implements AutoCloseable {
         return Maps.transformValues(endsWithEpochs(partitions), OffsetAndMetadata::offset);
     }
 
-    /** As {@link #ends}, with the epochs of the current leaders where the brokers report them. */
+    /**
+     * Returns the end offsets like {@link #ends}, with the leaders' epochs where the brokers report
+     * them.
+     */
     public Map<Integer, OffsetAndMetadata> endsWithEpochs(Collection<Integer> partitions)
             throws InterruptedException {
         return collect(ask(partitions, OffsetSpec.latest()));
@@ -195,9 +198,9 @@ public final class SpanLogAdmin implements AutoCloseable {
     }
 
     /**
-     * As {@link #ends}, but reports each offset as soon as it is known, on any thread: a partition
-     * without a leader delays no other. The offset of a leader that may have been replaced is left
-     * out, since it says nothing about the records that its successor has acknowledged.
+     * Reports each end offset as soon as it is known, on any thread, so that a partition without a
+     * leader delays no other. The offset of a leader that may have been replaced is left out, since
+     * it says nothing about the records that its successor has acknowledged.
      *
      * @return whether any leader has responded
      */
@@ -387,7 +390,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 : new KafkaException(e.getCause());
     }
 
-    /** Does not wait for pending calls. */
+    /** Closes the client without waiting for pending calls. */
     @Override
     public synchronized void close() {
         closed = true;

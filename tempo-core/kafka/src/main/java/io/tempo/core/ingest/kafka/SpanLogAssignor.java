@@ -23,9 +23,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Kafka's cooperative sticky assignment, made separately for the partitions that distributors write
- * to and for the spare ones. Otherwise one member could get all that have work. Used by the thread
- * of its consumer, which creates it.
+ * Applies Kafka's cooperative sticky assignment separately to the partitions that distributors
+ * write to and to the spare ones. Otherwise one member could get all active partitions. Used by the
+ * thread of its consumer, which creates it.
  */
 public final class SpanLogAssignor implements ConsumerPartitionAssignor, Configurable {
 

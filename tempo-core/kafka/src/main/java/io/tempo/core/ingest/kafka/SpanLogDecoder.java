@@ -39,7 +39,7 @@ public final class SpanLogDecoder {
     }
 
     /**
-     * Spans of a tenant.
+     * A decoded record, with the tenant of its spans.
      *
      * @param content refers to the value of the record, which must not change afterwards
      */

@@ -9,24 +9,24 @@ import java.time.Duration;
 public interface SpanLogListener {
 
     /**
-     * A partition was assigned, or must be read again. Nothing is read from it until {@link
-     * SpanLogReader#read} is called, now or later.
+     * Called when a partition is assigned, or must be read again. Nothing is read from it until
+     * {@link SpanLogReader#read} is called, now or later.
      */
     void assigned(LogPartition partition);
 
     /**
-     * A partition was revoked or lost, or its topic was recreated. No records of it may be taken
-     * after this returns.
+     * Called when a partition is revoked or lost, or its topic was recreated. No records of it may
+     * be taken after this returns.
      */
     void revoked(LogPartition partition);
 
     /**
-     * A batch could not be read.
+     * Called when a batch of records cannot be read.
      *
      * @param again when it will be retried
      */
     default void unreadable(LogPartition partition, long offset, Duration again) {}
 
-    /** A partition is readable again after {@link #unreadable}. */
+    /** Called when a partition is readable again after {@link #unreadable}. */
     default void readable(LogPartition partition) {}
 }

@@ -84,7 +84,7 @@ public final class SpanLogReader implements AutoCloseable {
     /** The id of the topic being read; null if it is not known. */
     private Uuid topicId;
 
-    /** How a membership of the group ends. */
+    /** The ways of leaving the consumer group. */
     public enum Leave {
         /** The partitions are reassigned at once. */
         AT_ONCE(GroupMembershipOperation.LEAVE_GROUP),
@@ -132,8 +132,8 @@ public final class SpanLogReader implements AutoCloseable {
     }
 
     /**
-     * Reads those of these partitions that existed at the last lookup of the topic, and no others,
-     * without a group assignment. Do not poll while there is none.
+     * Reads these partitions without a group assignment, as far as they existed at the last lookup
+     * of the topic. Do not poll while none is assigned.
      */
     public void assign(List<Integer> wanted, SpanLogListener listener) {
         assignment.assign(wanted, admin.partitions(), listener);
@@ -179,7 +179,10 @@ public final class SpanLogReader implements AutoCloseable {
         return Math.max(from, oldest);
     }
 
-    /** In a recreated topic, the same offsets belong to other records. */
+    /**
+     * Restarts all partitions after the topic was recreated, since the same offsets now belong to
+     * other records.
+     */
     private void beginAnewInAnotherTopic() {
         Uuid now = admin.topic();
         if (!SpanLogTopic.isKnown(topicId)) {
@@ -396,7 +399,7 @@ public final class SpanLogReader implements AutoCloseable {
         return next == null ? consumer.position(partition.topicPartition()) : next.offset();
     }
 
-    /** To ask for offsets by time, as {@link SectionStart} does. */
+    /** Returns the lookup of offsets by time, which {@link SectionStart} uses. */
     public LogOffsetLookup times() {
         return times;
     }

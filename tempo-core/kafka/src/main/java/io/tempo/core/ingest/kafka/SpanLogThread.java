@@ -53,7 +53,7 @@ public final class SpanLogThread implements AutoCloseable {
     }
 
     /**
-     * @param name of the thread
+     * @param name the thread's name
      * @param admin is closed with this
      */
     public SpanLogThread(
@@ -166,7 +166,7 @@ public final class SpanLogThread implements AutoCloseable {
     /**
      * Stops the component.
      *
-     * @param finish how long to wait for it
+     * @param finish how long to wait for the thread to end
      * @param wakeup called once {@link #isStopping} is true
      */
     public void close(Duration finish, Runnable wakeup) {

@@ -16,7 +16,7 @@ final class SpanRecordBuilder {
     /** The reason for refusing spans that no retry could write. */
     static final String TOO_LARGE = "record_too_large";
 
-    /** What a trace has in a record beside its bytes, at most. */
+    /** The most bytes that a record needs for one trace, in addition to its spans. */
     static final int ENTRY_OVERHEAD = 32;
 
     /** Sends a record. */
@@ -41,7 +41,7 @@ final class SpanRecordBuilder {
 
     /**
      * @param maxRecordBytes no value is longer
-     * @param packing how large values with several spans are
+     * @param packing the size limit of records with several spans
      */
     SpanRecordBuilder(
             TraceGroups traces,

@@ -42,7 +42,7 @@ final class TopicCheck {
         dueNanos = nanoTime.getAsLong();
     }
 
-    /** Says that the topic was compacted at the last successful check; otherwise empty. */
+    /** Returns a warning if the last successful check found that the topic is compacted. */
     synchronized Optional<String> problem() {
         return problem;
     }
@@ -130,7 +130,7 @@ final class TopicCheck {
                 .formatted(kafka.topic(), policy);
     }
 
-    /** For a topic with one replica. */
+    /** Returns the warning for a topic with a single replica. */
     Optional<String> replicationWarning(int brokers) {
         if (brokers < 2) {
             return Optional.empty();

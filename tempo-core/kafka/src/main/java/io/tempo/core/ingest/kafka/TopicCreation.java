@@ -38,7 +38,7 @@ final class TopicCreation {
 
     private static final short REPLICAS = 3;
 
-    /** A setting that the topic should have, and what it means if it may not. */
+    /** A wanted topic setting, and the consequence if the broker forbids it. */
     private record Setting(String name, String value, String without) {}
 
     private final Admin admin;
@@ -51,7 +51,7 @@ final class TopicCreation {
         this.kafka = kafka;
     }
 
-    /** Returns when the topic exists, whoever has created it. */
+    /** Returns once the topic exists, even if another process has created it. */
     void run() throws ExecutionException, TimeoutException, InterruptedException {
         // Brokers that are restarting are not listed, but can take replicas.
         boolean isCluster = SpanLogTopic.get(admin.describeCluster().nodes(), kafka).size() > 1;
@@ -124,7 +124,7 @@ final class TopicCreation {
         return wanted;
     }
 
-    /** All subsets, those with the earlier settings first. */
+    /** Returns all subsets of the settings, those with the earlier settings first. */
     private static List<List<Setting>> subsets(List<Setting> settings) {
         List<List<Optional<Setting>>> choices =
                 settings.stream()

@@ -9,11 +9,11 @@ import java.util.Comparator;
 import java.util.stream.IntStream;
 
 /**
- * Which partition the spans of a trace go to: the same for every distributor and every process, as
- * long as the topic keeps its number of partitions. A tenant's id is hashed with FNV-1a of 64 bits,
- * each half of the trace id is folded in by a xor and the finalizer of SplitMix64 (Steele, Lea,
- * Flood 2014), and the product of the hash, as a fraction of 2^64, with the number of partitions,
- * rounded down, is the partition. Ids that differ in one bit are spread evenly.
+ * Chooses the Kafka partition of a trace. The choice is the same in every process, as long as the
+ * topic keeps its number of partitions. A tenant's ID is hashed with 64-bit FNV-1a. Each half of
+ * the trace ID is folded in by a xor and the finalizer of SplitMix64 (Steele, Lea, Flood 2014). The
+ * partition is the hash, as a fraction of 2^64, times the number of partitions, rounded down. IDs
+ * that differ in one bit are spread evenly.
  *
  * <p>A tenant can be limited to a {@linkplain #shard shard} of the partitions. The product is then
  * taken with the shard's size, so each partition still has a contiguous range of hashes.
@@ -22,7 +22,7 @@ public final class TracePartitioner {
 
     private final long tenantHash;
 
-    /** For the traces of one tenant. */
+    /** Creates the partitioner for one tenant's traces. */
     public TracePartitioner(TenantId tenant) {
         tenantHash = HashRange.seedOf(tenant.value());
     }
@@ -32,7 +32,7 @@ public final class TracePartitioner {
      *
      * @param idHigh bytes 0 to 7 of its id, big-endian
      * @param idLow bytes 8 to 15
-     * @param partitions of the topic or of a shard, at least 1
+     * @param partitions the number of partitions in the topic or in a shard, at least 1
      */
     public int partition(long idHigh, long idLow, int partitions) {
         long hash = HashRange.hash(tenantHash, idHigh, idLow);

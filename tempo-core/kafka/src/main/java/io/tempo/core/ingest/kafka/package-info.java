@@ -11,12 +11,12 @@
  *   <li>Reading: {@code SpanLogReader}, with {@code SpanLogThread}, {@code PartitionAssignment} and
  *       {@code DamagedBatches}.
  *   <li>Positions in a log that may have lost records: {@code LogPositionCheck}.
- *   <li>Sections, which become blocks: {@code Section}, with {@code SectionCutter},
- *       {@code SectionCommit} and {@code PartitionCheckpoint}.
- *   <li>Who reads which partition: {@code PartitionOwners}, with {@code ConsumerGroups} and
- *       {@code LiveStoreMember}.
- *   <li>The topic and its state: {@code SpanLogAdmin}, with {@code SpanLogTopic} and
- *       {@code SpanLogSurvey}.
+ *   <li>Sections, which become blocks: {@code Section}, with {@code SectionCutter}, {@code
+ *       SectionCommit} and {@code PartitionCheckpoint}.
+ *   <li>Partition ownership: {@code PartitionOwners}, with {@code ConsumerGroups} and {@code
+ *       LiveStoreMember}.
+ *   <li>The topic and its state: {@code SpanLogAdmin}, with {@code SpanLogTopic} and {@code
+ *       SpanLogSurvey}.
  * </ul>
  */
 package io.tempo.core.ingest.kafka;

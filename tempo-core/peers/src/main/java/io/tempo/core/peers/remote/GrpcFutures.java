@@ -10,11 +10,11 @@ import java.net.ConnectException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
-/** The futures of gRPC calls, and what their failures mean. */
+/** Adapts the futures of gRPC calls, and classifies their failures. */
 final class GrpcFutures {
     private GrpcFutures() {}
 
-    /** A future of a call; completing it in any other way cancels the call. */
+    /** Adapts a call's future. Completing the result in any other way cancels the call. */
     @SuppressWarnings("FutureReturnValueIgnored") // Cancelling does not fail.
     static <T> CompletableFuture<T> completable(ListenableFuture<T> call) {
         CompletableFuture<T> result = new CompletableFuture<>();

@@ -34,10 +34,10 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     private record Remote(PeerLink link, PeerPushes pushes) {}
 
     /**
-     * A client that closes the channels with itself.
+     * Creates a client, which closes the channels when it is closed.
      *
      * @param patience {@link io.tempo.core.peers.PeerTimings#patience}
-     * @param pushSpacing how long spans may wait for others to share a call with
+     * @param pushSpacing how long spans may wait to be batched with others
      */
     public PeerClient(GrpcChannels channels, Duration patience, Duration pushSpacing) {
         this.channels = channels;
@@ -139,9 +139,9 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     }
 
     /**
-     * For a caller that waits for a member's reads of the store. If that takes long, the member is
-     * asked now and then to read the member list, which tells a long job from a store that hangs.
-     * Does not wait.
+     * Checks, without blocking, on a member whose reads of the store a caller is waiting for. If
+     * they take long, the member is periodically asked to read the member list, which distinguishes
+     * a long job from a hanging store.
      *
      * @param sinceNanos when the caller began to wait, by {@link System#nanoTime}
      * @return {@link #canReadStore}

@@ -52,7 +52,7 @@ final class PeerLink {
     /** Why the member is unreachable; null if it is not. */
     private final AtomicReference<String> problem = new AtomicReference<>();
 
-    /** How often the right incarnation has answered. */
+    /** The number of responses from the expected incarnation. */
     private final AtomicLong answers = new AtomicLong();
 
     private final AtomicLong storeCheckedNanos = new AtomicLong(System.nanoTime());
@@ -230,7 +230,7 @@ final class PeerLink {
 
     private void check(CompletableFuture<?> call, long beganNanos) {
         String reason = problem.get();
-        // Not earlier, because the member refuses only the spans that have waited this long.
+        // Do not give up earlier, because the member refuses only spans that have waited this long.
         if (reason != null && System.nanoTime() - beganNanos >= patience.toNanos()) {
             call.completeExceptionally(new TimeoutException(reason));
         } else if (!call.isDone()) {

@@ -46,7 +46,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     private final Duration patience;
 
     /**
-     * A server for an instance.
+     * Creates the server of one replica.
      *
      * @param bodies memory for the spans of requests that are being stored
      * @param patience {@link io.tempo.core.peers.PeerTimings#patience}

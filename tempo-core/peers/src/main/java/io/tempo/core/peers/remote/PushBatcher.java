@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * sent at once unless a call has just begun. Thread-safe.
  */
 final class PushBatcher {
-    /** A call costs little beside this many bytes. */
+    /** A batch of this size counts as full, since a call's overhead is then small. */
     private static final int FULL_BYTES = 1 << 20;
 
     private final long spacingNanos;

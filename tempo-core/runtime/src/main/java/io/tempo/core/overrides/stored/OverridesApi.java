@@ -34,7 +34,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** {@code /api/overrides}, as {@code docs/operations.md} describes it. Errors are plain text. */
+/**
+ * Serves {@code /api/overrides}, as {@code docs/operations.md} describes it. Errors are plain text.
+ */
 public final class OverridesApi {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverridesApi.class);
@@ -73,7 +75,7 @@ public final class OverridesApi {
     /**
      * Adds the routes.
      *
-     * @param prefix of the whole HTTP API; usually empty
+     * @param prefix the path prefix of the whole HTTP API; usually empty
      */
     public void register(ServerBuilder http, String prefix) {
         String path = prefix + "/api/overrides";
@@ -145,7 +147,7 @@ public final class OverridesApi {
                 stored.etag());
     }
 
-    /** POST and DELETE. */
+    /** Handles POST and DELETE. */
     private HttpResponse replace(ServiceRequestContext ctx, TenantId tenant, byte[] body)
             throws IOException {
         String expected = ctx.request().headers().get(HttpHeaderNames.IF_MATCH, "");

@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One JSON object per tenant, {@code FOLDER/TENANT/overrides.json}, written conditionally. Stores
- * have no conditional delete, so a deleted document is the object <code>{}</code>, which sets
- * nothing for Tempo either. Thread-safe.
+ * Stores each tenant's overrides in {@code FOLDER/TENANT/overrides.json}, with conditional writes.
+ * Stores have no conditional delete, so a deleted document is the object <code>{}</code>, which
+ * sets nothing for Tempo either. Thread-safe.
  */
 public final class OverridesStore implements AutoCloseable {
 
@@ -31,7 +31,10 @@ public final class OverridesStore implements AutoCloseable {
 
     private static final String TEMPO_FOLDER = "overrides/";
 
-    /** Not a valid tenant id, so no version polls, compacts or deletes it. */
+    /**
+     * The folder of the overrides. It is not a valid tenant ID, so no release polls, compacts or
+     * deletes it.
+     */
     private static final String SHARED_FOLDER = "@overrides/";
 
     private static final String NAME = "/overrides.json";
@@ -47,12 +50,12 @@ public final class OverridesStore implements AutoCloseable {
      * The stored state of a tenant.
      *
      * @param content empty if there is no document
-     * @param version of the object that a write replaces; empty if there is none
+     * @param version the version of the object that a write replaces; empty if there is none
      */
     record Stored(Optional<ByteString> content, String etag, Optional<String> version) {
 
         /**
-         * The document.
+         * Parses the stored document; empty if there is none.
          *
          * @throws IllegalArgumentException if it is damaged
          */

@@ -42,7 +42,7 @@ public final class StoredOverrides implements AutoCloseable {
      */
     private final Striped<Lock> locks = Striped.lock(8 * PARALLEL_READS);
 
-    /** What the listing said of each document when it was last read. */
+    /** The listing entry of each document when it was last read. */
     private final Map<TenantId, Listed> listed = new ConcurrentHashMap<>();
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(StoredOverrides.class);
@@ -138,7 +138,10 @@ public final class StoredOverrides implements AutoCloseable {
         return store.read(tenant);
     }
 
-    /** As {@link OverridesStore#write}; the change is in effect in this process on return. */
+    /**
+     * Writes through {@link OverridesStore#write}. The change is in effect in this process on
+     * return.
+     */
     String write(TenantId tenant, OverridesStore.Stored before, Optional<UserLimits> document)
             throws IOException {
         Lock lock = locks.get(tenant);

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Traces that are assembled from their fragments in memory: those with duplicate spans, and those
- * that a filter has to see as a whole. For one thread.
+ * Assembles traces from their fragments in memory during a merge: those with duplicate spans, and
+ * those that a filter has to see as a whole. Not thread-safe.
  */
 final class AssembledTraces {
 

@@ -33,7 +33,7 @@ import java.util.function.LongUnaryOperator;
  */
 public final class BlockMerger {
 
-    /** Begins a block. */
+    /** Creates the writer of the merged block. */
     @FunctionalInterface
     public interface Output {
         BlockWriter create(BlockSpec spec) throws IOException;
@@ -50,10 +50,10 @@ public final class BlockMerger {
     public record Merged(
             BlockMeta meta, long joinedTraces, long droppedTraces, long duplicateSpans) {}
 
-    /** Enough for row groups of the usual size. */
+    /** The default memory of a merge, enough for row groups of the usual size. */
     public static final long DEFAULT_MEMORY_BYTES = 192 << 20;
 
-    /** For all inputs together. */
+    /** The read-ahead limit for all inputs together. */
     private static final int MAX_READ_AHEAD_BYTES = 8 << 20;
 
     private final BlockSpec spec;
@@ -113,7 +113,10 @@ public final class BlockMerger {
         return mergeKnownColumns(inputs);
     }
 
-    /** As {@link #merge}, but drops unknown columns, so the result must not replace its inputs. */
+    /**
+     * Merges like {@link #merge}, but drops unknown columns, so the result must not replace its
+     * inputs.
+     */
     public Merged mergeKnownColumns(List<BlockReader> inputs) throws IOException {
         List<MergeInput> open = new ArrayList<>();
         RowGroupNameCounter.OfMerge names = new RowGroupNameCounter.OfMerge();

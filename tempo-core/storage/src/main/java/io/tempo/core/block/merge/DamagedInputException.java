@@ -6,7 +6,7 @@ import io.tempo.core.block.BlockSource;
 import java.io.IOException;
 import java.util.UUID;
 
-/** One input block of a merge cannot be read. */
+/** Thrown if an input block of a merge cannot be read. */
 public final class DamagedInputException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -5,7 +5,7 @@ import io.tempo.core.columns.TraceTable;
 import java.io.IOException;
 import java.util.BitSet;
 
-/** Selects the traces to drop when a block is merged or rewritten. For one thread. */
+/** Selects the traces to drop when a block is merged or rewritten. Not thread-safe. */
 @FunctionalInterface
 public interface DropFilter {
 

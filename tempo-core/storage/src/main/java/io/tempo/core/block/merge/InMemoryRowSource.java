@@ -8,7 +8,7 @@ import io.tempo.core.parquet.RowSource;
 
 import java.util.Arrays;
 
-/** Traces in memory as rows to be merged. For one thread. */
+/** Presents traces in memory as Parquet rows for a merge. Not thread-safe. */
 final class InMemoryRowSource implements RowSource {
 
     private final int rows;

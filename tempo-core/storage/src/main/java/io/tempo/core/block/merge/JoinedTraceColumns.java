@@ -11,7 +11,7 @@ import java.util.BitSet;
 
 /**
  * The recomputed columns of joined traces: trace-level columns, service statistics, and the
- * position of each span in the tree. For one thread.
+ * position of each span in the tree. Not thread-safe.
  */
 final class JoinedTraceColumns implements RowSource {
 
@@ -25,7 +25,7 @@ final class JoinedTraceColumns implements RowSource {
         this.leaves = new LeafData[schema.parquet().leaves().size()];
     }
 
-    /** How traces are joined: the resources of all fragments follow each other. */
+    /** Returns how the fragments of a trace are joined: their resources are concatenated. */
     static RowMerger.Joining joining(BlockSchema schema) {
         BitSet computed = new BitSet();
         int[] tree = {

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Traces with fragments in several inputs. Recomputes their trace-level columns and their span tree
- * from a few columns of the fragments. Their spans are those of the first fragment, then those of
- * the next. For one thread.
+ * Joins the traces that have fragments in several inputs of a merge. It recomputes their
+ * trace-level columns and their span tree from a few columns of the fragments. The fragments' spans
+ * are concatenated in order. Not thread-safe.
  */
 final class JoinedTraces {
 
@@ -33,10 +33,10 @@ final class JoinedTraces {
     /** Positions in the plan. */
     private final int[] traces;
 
-    /** By fragment of the plan; null for fragments of traces with one. */
+    /** The parts, indexed by the plan's fragments; null where a trace has only one fragment. */
     private final Part[] parts;
 
-    /** Of a trace that is joined. */
+    /** One fragment of a trace that is being joined. */
     private static final class Part {
         long startNanos;
         long endNanos;

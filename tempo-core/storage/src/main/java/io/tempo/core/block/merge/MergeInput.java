@@ -21,12 +21,15 @@ import java.io.InterruptedIOException;
 import java.util.BitSet;
 
 /**
- * A cursor over one input block of a merge. Holds the trace ids and sizes of one row group. For one
- * thread.
+ * A cursor over one input block of a merge. Holds the trace ids and sizes of one row group. Not
+ * thread-safe.
  */
 final class MergeInput {
 
-    /** In a row group that needs more memory, averages could hide large traces. */
+    /**
+     * Rows are measured individually if their row group needs more memory than this, since averages
+     * could hide large traces.
+     */
     private static final long MEASURED_BYTES = 16 << 20;
 
     /** Smaller traces are left to the average, which also covers their pages. */
@@ -47,7 +50,7 @@ final class MergeInput {
     private int[] spans;
     private RowGroupSizeEstimate weight;
 
-    /** Null if the row group is small. */
+    /** The sizes of the rows; null if the row group is small. */
     private RowSizeEstimator measured;
 
     /** Traces that the filter drops, as far as this block has them; null if all stay. */
@@ -57,8 +60,8 @@ final class MergeInput {
     private BitSet trimmed = new BitSet();
 
     /**
-     * @param spec of the merged block
-     * @param merged its columns
+     * @param spec the specification of the merged block
+     * @param merged the schema of the merged block
      * @param filter selects the traces to drop; null keeps all
      * @param names shared by all inputs
      */

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A trace that a merge would make too large. A trace is one row of a block, and a row is written
- * and read whole, so its fragments have to stay in separate blocks.
+ * Reports a trace that a merge would make too large. A trace is one row of a block, and a row is
+ * written and read whole, so its fragments have to stay in separate blocks.
  *
  * @param bytes the estimated size of all its fragments in the inputs, decoded
  * @param blocks the inputs with its largest fragments; without them, the rest is within the limit

@@ -7,7 +7,7 @@ import java.util.BitSet;
 
 /**
  * Selects single spans to drop when a block is rewritten. A trace that loses only some spans is
- * assembled in memory, and the filter is then asked about it a second time. For one thread.
+ * assembled in memory, and the filter is then asked about it a second time. Not thread-safe.
  */
 public interface SpanDropFilter extends DropFilter {
 

@@ -9,10 +9,10 @@ import java.util.regex.Pattern;
  */
 public final class BlockFiles {
 
-    /** In an expired block, why it expired. */
+    /** The file in an expired block that says why it expired. */
     public static final String EXPIRED = "expired.json";
 
-    /** In a live-store's block, when it was copied to object storage. */
+    /** The file in a live-store's block that says when it was copied to object storage. */
     public static final String FLUSHED = "flushed";
 
     /** The meta of a block that a live-store has released. */

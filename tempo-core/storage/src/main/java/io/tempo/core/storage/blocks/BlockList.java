@@ -27,10 +27,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * What this process knows of the blocks of all tenants: what was polled last, and on top of it what
- * this process has itself added and removed since. Its own changes are seen at once, and are
- * applied again to a poll's result if that may not have seen them. Thread-safe; answers are
- * snapshots.
+ * This process's list of all tenants' blocks: the last poll's result, plus the blocks that this
+ * process has added or removed since. Its own changes are visible at once, and are applied again to
+ * a poll's result that may have missed them. Thread-safe; results are snapshots.
  */
 public final class BlockList {
 
@@ -52,7 +51,10 @@ public final class BlockList {
     private final Map<TenantId, State> tenants = new ConcurrentHashMap<>();
     private final List<Consumer<Set<TenantId>>> removalListeners = new CopyOnWriteArrayList<>();
 
-    /** Null while nobody polls: then there is no more than what this process adds. */
+    /**
+     * The ages of the poll results; null while nothing polls, in which case the list has only what
+     * this process adds.
+     */
     private volatile PollAges ages;
 
     private volatile Refresh refresh = (tenant, gone) -> {};
@@ -65,9 +67,10 @@ public final class BlockList {
     }
 
     /**
-     * @param damaged what is wrong with blocks that the last poll had to leave out
-     * @param changes of this process since that poll, and for a while before
-     * @param compactedPolls for each compacted block without a successor, how many polls in a row found it so
+     * @param damaged the problems of blocks that the last poll had to leave out
+     * @param changes this process's changes since that poll, and from shortly before it
+     * @param compactedPolls for each compacted block without a successor, how many polls in a row
+     *     found it so
      */
     private record State(
             Snapshot snapshot, List<String> damaged, List<Change> changes, Map<UUID, Integer> compactedPolls) {
@@ -120,7 +123,7 @@ public final class BlockList {
             List<CompactedBlock> compacted,
             Set<UUID> compactedRemoved) {
 
-        /** Without the added blocks that a later poll no longer found. */
+        /** Returns this change without the added blocks that a later poll no longer found. */
         Change confirmedBy(TenantBlocks polled) {
             List<BlockMeta> live =
                     added.stream().filter(meta -> polled.isLive(meta.blockId())).toList();
@@ -189,7 +192,7 @@ public final class BlockList {
         return new KnownBlocks(state.blocks(), missing, longCompacted);
     }
 
-    /** Says how old the results of polls are from now on. */
+    /** Sets the source of the poll results' ages. */
     void aged(PollAges now) {
         ages = now;
         Set<TenantId> outdated = new HashSet<>(tenants.keySet());
@@ -210,7 +213,7 @@ public final class BlockList {
         whenOutdated = action;
     }
 
-    /** Says who finds out what there is. */
+    /** Sets the poller that refreshes this list on demand. */
     void refreshedBy(Refresh who) {
         refresh = who;
     }
@@ -225,7 +228,7 @@ public final class BlockList {
         refresh.refresh(tenant, gone);
     }
 
-    /** A block was written. */
+    /** Adds a block that this process has written. */
     public void add(TenantId tenant, BlockMeta block) {
         update(tenant, List.of(block), Set.of(), List.of(), Set.of());
     }
@@ -270,9 +273,9 @@ public final class BlockList {
     }
 
     /**
-     * Takes the result of a poll.
+     * Applies the result of a poll.
      *
-     * @param damaged what is wrong with blocks that are not in the result, one text each
+     * @param damaged one message for each block that is missing from the result
      * @param seenChanges the {@link #changeCount} up to which the result has seen the own changes;
      *     later ones are applied to it
      */
@@ -309,8 +312,9 @@ public final class BlockList {
     }
 
     /**
-     * Tells a listener the tenants of blocks that are live no more, before that change returns;
-     * and, after each poll, those whose list is not {@linkplain #isCurrent current}.
+     * Registers a listener for tenants whose blocks are no longer live. It is called before that
+     * change returns, and after each poll for tenants whose list is not {@linkplain #isCurrent
+     * current}.
      */
     public void onRemoval(Consumer<Set<TenantId>> listener) {
         removalListeners.add(listener);

@@ -47,7 +47,7 @@ public final class BlockListPoller implements AutoCloseable {
     /** A poll that failed is made again after that, or after the interval if it is shorter. */
     private static final Duration RETRY = Duration.ofSeconds(10);
 
-    /** As many failures one after the other are not taken for a hiccup any more. */
+    /** This many consecutive failures no longer count as transient. */
     private static final int FAILURES = 3;
 
     private final BlockStore store;
@@ -71,7 +71,7 @@ public final class BlockListPoller implements AutoCloseable {
     /** Why folders of the last poll could not be opened, by tenant. */
     private final Map<TenantId, String> denied = new ConcurrentHashMap<>();
 
-    /** Of polls that succeed as a whole; a failure is a tenant or a block that they left out. */
+    /** Counts, for polls that succeed as a whole, whether they left out a tenant or a block. */
     private final OutcomeCounter completeness;
     /** Since the last poll that did not fail. */
     private volatile int failures;
@@ -180,9 +180,9 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     /**
-     * As {@link #poll}, when blocks are known to have been added that no other source of answers
-     * has. It lists the blocks, since an index may be older than these. The list of a tenant that
-     * fails is reported as incomplete at once.
+     * Polls when blocks are known to have been added that queries cannot get from another source.
+     * It lists the blocks, since a tenant index may be older than they are. If that fails for a
+     * tenant, its list is reported as incomplete at once.
      */
     public synchronized void pollForNewBlocks() throws IOException {
         poll(_ -> true);
@@ -292,14 +292,17 @@ public final class BlockListPoller implements AutoCloseable {
         metrics.blocks(tenant, list.blocks(tenant));
     }
 
-    /** Of those who ask at the same time for the same blocks, the first one polls. */
+    /**
+     * Polls a tenant whose blocks are gone. If several callers report the same blocks at once, only
+     * the first polls.
+     */
     private synchronized void refresh(TenantId tenant, Set<UUID> gone) throws IOException {
         if (!Collections.disjoint(list.blocks(tenant).ids(), gone)) {
             take(tenant, tenantPoll.list(tenant));
         }
     }
 
-    /** Null if the tenant failed for good. */
+    /** Polls one tenant; returns null if all attempts have failed. */
     private TenantBlockPoller.Result pollTenant(TenantId tenant, boolean lists) {
         for (int attempt = 0; ; attempt++) {
             try {

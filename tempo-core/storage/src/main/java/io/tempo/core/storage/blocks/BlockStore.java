@@ -42,12 +42,12 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * The blocks of an object store: {@code <tenant>/<block>/<object>}, as Tempo lays them out. A block
- * exists from the moment its {@code meta.json} does, which is written last; once others have
- * replaced it, that object is called {@code meta.compacted.json}.
+ * Reads and writes the blocks in an object store, in Tempo's layout {@code
+ * <tenant>/<block>/<object>}. A block exists once its {@code meta.json} does, which is written
+ * last. After other blocks have replaced it, that object is called {@code meta.compacted.json}.
  *
- * <p>Readers of blocks, their bloom filters and what is decoded of their files are kept in memory,
- * each within a number of bytes. Thread-safe.
+ * <p>Block readers, Bloom filters and decoded data are cached, each within a size limit.
+ * Thread-safe.
  */
 public final class BlockStore implements AutoCloseable {
 
@@ -55,26 +55,34 @@ public final class BlockStore implements AutoCloseable {
     public static final String COMPACTED_META = "meta.compacted.json";
 
     /**
-     * The meta once more, written after {@link #META} and never renamed: a program that copies the
-     * store can miss a file that is renamed meanwhile. Not of Tempo's format.
+     * A copy of the metadata, written after {@link #META} and never renamed, since a program that
+     * copies the store can miss a file that is renamed meanwhile. It is not part of Tempo's format.
      */
     public static final String META_COPY = "meta.copy.json";
 
-    /** In a compacted block, the id of the block that has its spans. Not of Tempo's format. */
+    /**
+     * The file in a compacted block with the ID of the block that has its spans. It is not part of
+     * Tempo's format.
+     */
     public static final String SUCCESSOR = "successor";
 
-    /** An empty file in a block that the scheduler has made live again. Not of Tempo's format. */
+    /**
+     * An empty file in a block that the scheduler has restored. It is not part of Tempo's format.
+     */
     public static final String RESTORED = "restored";
 
     public static final String DATA = BlockSource.DATA_OBJECT_NAME;
     public static final String INDEX = "index";
     public static final String BLOOM_PREFIX = "bloom-";
 
-    /** Every finished block has it. */
+    /** The first shard of the Bloom filter, which every finished block has. */
     static final String FIRST_BLOOM = BLOOM_PREFIX + 0;
     public static final String NO_COMPACT_FLAG = "nocompact.flg";
 
-    /** The index that lets queries skip or answer a block. Not of Tempo's format. */
+    /**
+     * The index that lets queries skip a block, or be answered without scanning it. It is not part
+     * of Tempo's format.
+     */
     public static final String SPAN_INDEX = "spans.idx";
 
     static final String TENANT_INDEX_PROTOBUF = "index.pb.zst";
@@ -93,7 +101,7 @@ public final class BlockStore implements AutoCloseable {
     private final List<Consumer<BiPredicate<TenantId, UUID>>> otherCaches =
             new CopyOnWriteArrayList<>();
 
-    /** A block and its place. */
+    /** Identifies a block by its tenant and ID. */
     private record BlockKey(String tenant, UUID block) {}
 
     private record ShardKey(BlockKey block, int shard) {}
@@ -101,17 +109,17 @@ public final class BlockStore implements AutoCloseable {
     /**
      * The ids of a tenant's blocks.
      *
-     * @param live those with a {@code meta.json}
-     * @param compacted those with a {@code meta.compacted.json}, and when it was written; a block
-     *     that is being marked may be among both
+     * @param live the blocks that have a {@code meta.json}
+     * @param compacted the blocks with a {@code meta.compacted.json}, and when it was written; a
+     *     block that is being marked may be in both sets
      */
     public record BlockIds(Set<UUID> live, Map<UUID, Instant> compacted) {}
 
     /**
-     * @param objects where blocks are; closed with this
-     * @param readerCacheBytes for footers of files
-     * @param bloomCacheBytes for bloom filters of blocks
-     * @param columns for what is decoded of files; other stores may share it
+     * @param objects the store that holds the blocks; it is closed with this object
+     * @param readerCacheBytes the size of the cache for Parquet footers
+     * @param bloomCacheBytes the size of the cache for Bloom filters
+     * @param columns the cache for decoded data; other stores may share it
      */
     public BlockStore(
             ObjectStore objects, long readerCacheBytes, long bloomCacheBytes, ColumnCache columns) {
@@ -137,22 +145,22 @@ public final class BlockStore implements AutoCloseable {
         return (int) Math.min(Integer.MAX_VALUE, bytes);
     }
 
-    /** Where what is decoded of the blocks' files is kept. */
+    /** Returns the cache for decoded data of the blocks' files. */
     public ColumnCache columns() {
         return columns;
     }
 
-    /** Sets the bytes that footers may take, and evicts what exceeds them. */
+    /** Sets the size of the footer cache, and evicts what exceeds it. */
     public void resizeReaderCache(long maxBytes) {
         readers.resize(maxBytes);
     }
 
-    /** As {@link #resizeReaderCache}, for bloom filters. */
+    /** Resizes the cache of Bloom filters, like {@link #resizeReaderCache}. */
     public void resizeBloomCache(long maxBytes) {
         blooms.resize(maxBytes);
     }
 
-    /** Measures the caches of the store, that of columns included. */
+    /** Registers the metrics of the store's caches, including the column cache. */
     public void bindMetrics(MeterRegistry registry) {
         CacheMetrics metrics = new CacheMetrics(registry);
         readers.bind(metrics, "parquet-footer");
@@ -160,12 +168,12 @@ public final class BlockStore implements AutoCloseable {
         metrics.bind(columns);
     }
 
-    /** Where the blocks are. */
+    /** Returns the object store that holds the blocks. */
     public ObjectStore objects() {
         return objects;
     }
 
-    // ---- what there is ----
+    // ---- listing ----
 
     /** The top-level folders with a valid tenant name, which may include those of other programs. */
     public List<TenantId> tenants() throws IOException {
@@ -207,9 +215,9 @@ public final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * Blocks that nobody has finished, or has deleted to the end: of which there is no meta that
-     * counts, and nothing that was written since some time. Without a meta, a folder counts only if
-     * it has nothing but {@link BlockFiles}.
+     * Returns the remains of unfinished or partly deleted blocks: folders without valid metadata,
+     * in which nothing was written since a given time. Without metadata, a folder counts only if it
+     * has nothing but {@link BlockFiles}.
      */
     public Set<UUID> remains(TenantId tenant, Instant since) throws IOException {
         TenantListing listing = TenantListing.of(objects, tenant);
@@ -249,7 +257,7 @@ public final class BlockStore implements AutoCloseable {
                 .filter(object -> BlockFiles.isKey(object.key()))
                 .toList();
     }
-    /** Null if the name of a folder is not a block's. */
+    /** Parses a folder's name as a block ID; null if it is not one. */
     static UUID uuid(String folder) {
         if (folder.length() != 36) {
             return null;
@@ -265,8 +273,9 @@ public final class BlockStore implements AutoCloseable {
     /**
      * The meta of a live block.
      *
-     * @throws NoSuchObjectException if it is not, or no more, live
-     * @throws DamagedBlockException if the object is no meta, or that of another block
+     * @throws NoSuchObjectException if the block is not live
+     * @throws DamagedBlockException if the object is not valid metadata, or is that of another
+     *     block
      */
     public BlockMeta meta(TenantId tenant, UUID block) throws IOException {
         return meta(tenant, block, META);
@@ -322,7 +331,8 @@ public final class BlockStore implements AutoCloseable {
     // ---- reading ----
 
     /**
-     * A reader of a block; kept, so that the next query need not read the footer again.
+     * Returns a block's reader, which is cached so that the next query need not read the footer
+     * again.
      *
      * @throws IOException naming the block, if it cannot be read or is damaged
      */
@@ -336,8 +346,7 @@ public final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * Asks the bloom filter of a block, which is kept, whether the block may have a trace; the
-     * block's file is not touched.
+     * Checks a block's cached Bloom filter for a trace, without reading the block's data file.
      *
      * @throws IOException naming the block and the object, if it cannot be read or is damaged
      */
@@ -369,14 +378,17 @@ public final class BlockStore implements AutoCloseable {
         return new Source(meta);
     }
 
-    /** Forgets what is kept of a block, because it is gone or was written anew. */
+    /** Evicts a block from the caches, because it was deleted or written again. */
     public void forget(TenantId tenant, UUID block) {
         BlockKey key = new BlockKey(tenant.value(), block);
         readers.forget(key);
         blooms.forget(shard -> shard.block.equals(key));
     }
 
-    /** Drops all that is cached of other blocks than these: it has values of deleted spans. */
+    /**
+     * Evicts the cached data of all blocks that are not {@code live}, since it may contain deleted
+     * spans.
+     */
     public void retainCached(BiPredicate<TenantId, UUID> live) {
         readers.forget(key -> !live.test(new TenantId(key.tenant), key.block));
         blooms.forget(key -> !live.test(new TenantId(key.block.tenant), key.block.block));
@@ -385,8 +397,9 @@ public final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * As {@link #retainCached(BiPredicate)}, for a process without a block list. Reads the index of
-     * each tenant of which something is cached; if that fails, nothing of the tenant stays.
+     * Evicts cached blocks like {@link #retainCached(BiPredicate)}, in a process without a block
+     * list. It reads the tenant index of each tenant with cached data; if that fails, all of the
+     * tenant's data is evicted.
      */
     public void retainCached() {
         Map<TenantId, TenantBlocks> lists = new HashMap<>();
@@ -401,7 +414,7 @@ public final class BlockStore implements AutoCloseable {
         }
     }
 
-    /** Adds a cache that follows {@link #retainCached(BiPredicate)}. */
+    /** Registers another cache that {@link #retainCached(BiPredicate)} evicts from. */
     public void onRetain(Consumer<BiPredicate<TenantId, UUID>> cache) {
         otherCaches.add(cache);
     }
@@ -447,7 +460,7 @@ public final class BlockStore implements AutoCloseable {
         return tenant.value() + '/' + block + '/' + name;
     }
 
-    /** The block that an object is of, by its key; empty if it is of none. */
+    /** Returns the block that an object's key belongs to; empty if it belongs to none. */
     public static Optional<UUID> blockOf(String key) {
         String[] path = key.split("/", -1);
         return path.length == 3 ? Optional.ofNullable(uuid(path[1])) : Optional.empty();
@@ -462,8 +475,8 @@ public final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * Makes a block exist whose other objects were all written by somebody who {@linkplain
-     * BlockWriter#finish finished} it.
+     * Publishes a block by writing its {@code meta.json}. Its other objects must have been
+     * {@linkplain BlockWriter#finish finished}, possibly by another process.
      */
     public void publish(BlockMeta meta) throws IOException {
         TenantId tenant = new TenantId(meta.tenantId());
@@ -497,18 +510,20 @@ public final class BlockStore implements AutoCloseable {
         }
     }
 
-    /** A step between the copy of a block's files and that of its meta. */
+    /**
+     * A callback that runs after a block's files are copied, and before its {@code meta.json} is.
+     */
     @FunctionalInterface
     public interface BeforePublishing {
         void run() throws IOException;
     }
 
     /**
-     * Copies a finished block from a local folder: everything first, the meta last. Running it
-     * again after a failure is fine. The block is not published if the step fails.
+     * Copies a finished block from a local folder, with {@code meta.json} last. It can be repeated
+     * after a failure. The block is not published if {@code step} fails.
      *
-     * @param folder has {@code data.parquet}, {@code meta.json} and so on; its files do not change
-     *     any more
+     * @param folder the folder with {@code data.parquet}, {@code meta.json} and the other files,
+     *     which no longer change
      */
     public void copyFrom(Path folder, TenantId tenant, UUID block, BeforePublishing step)
             throws IOException {
@@ -533,12 +548,18 @@ public final class BlockStore implements AutoCloseable {
         forget(tenant, block);
     }
 
-    /** Takes a block out of the live ones; it stays readable until it is deleted. */
+    /**
+     * Marks a block as compacted. It is then no longer live, but stays readable until it is
+     * deleted.
+     */
     public void markCompacted(TenantId tenant, UUID block) throws IOException {
         objects.rename(key(tenant, block, META), key(tenant, block, COMPACTED_META));
     }
 
-    /** Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone. */
+    /**
+     * Deletes the {@link #files} of a block, the metadata first, so that it is never listed while
+     * partly deleted.
+     */
     public void delete(TenantId tenant, UUID block) throws IOException {
         objects.delete(key(tenant, block, META_COPY));
         objects.delete(key(tenant, block, META));
@@ -555,7 +576,7 @@ public final class BlockStore implements AutoCloseable {
     /**
      * A tenant's index, in protobuf if there is one, else in JSON.
      *
-     * @throws NoSuchObjectException if there is neither
+     * @throws NoSuchObjectException if the tenant has neither form of index
      */
     public TenantIndex readIndex(TenantId tenant) throws IOException {
         String protobuf = tenant.value() + '/' + TENANT_INDEX_PROTOBUF;
@@ -610,7 +631,10 @@ public final class BlockStore implements AutoCloseable {
         objects.delete(tenant.value() + '/' + TENANT_INDEX_V2);
     }
 
-    /** The folder may be another program's, with a file of the same name. */
+    /**
+     * Deletes a tenant index, unless it is empty or invalid. The folder may be another program's,
+     * with a file of the same name.
+     */
     private void deleteIndex(String key, TenantIndexCodec.Reader form) throws IOException {
         try {
             if (form.read(objects.get(key), key).blocks().isEmpty()) {

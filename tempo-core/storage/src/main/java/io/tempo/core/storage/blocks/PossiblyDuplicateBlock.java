@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  * <p>The job that removes a block's duplicates waits while an overlapping block is in another job
  * or might still be restored. Otherwise both blocks could drop a span, or both could keep it.
  *
- * @param block it is marked, or its origin is {@link BlockOrigin#UNKNOWN}
+ * @param block a block that is marked as a possible duplicate, or whose origin is {@link
+ *     BlockOrigin#UNKNOWN}
  * @param originals the blocks that may share spans with it, and that keep them
  */
 public record PossiblyDuplicateBlock(BlockMeta block, List<BlockMeta> originals) {
@@ -40,7 +41,9 @@ public record PossiblyDuplicateBlock(BlockMeta block, List<BlockMeta> originals)
      */
     private static final long MAX_APART_NANOS = Duration.ofDays(1).toNanos();
 
-    /** Of two blocks, the first is the original. The block that ends later also expires later. */
+    /**
+     * Orders blocks so that the original comes first. The block that ends later also expires later.
+     */
     private static final Comparator<BlockMeta> ORIGINALS_FIRST =
             Comparator.comparing(BlockMeta::hasPossibleDuplicates)
                     .thenComparing(BlockOrigin::of)

@@ -22,7 +22,7 @@ public final class StrandedBlocks {
     private final Set<UUID> withoutMeta;
     private final Set<UUID> mayBeEmptied;
 
-    /** From a listing of a tenant's objects. */
+    /** Creates the finder from a listing of a tenant's objects. */
     public StrandedBlocks(TenantListing listing) {
         linked = listing.having(BlockStore.SUCCESSOR);
         withoutMeta = listing.havingWithout(BlockStore.META_COPY, BlockStore.META);

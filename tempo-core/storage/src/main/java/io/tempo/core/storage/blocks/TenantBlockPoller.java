@@ -40,13 +40,16 @@ final class TenantBlockPoller {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantBlockPoller.class);
 
-    /** More are needed only where others mark blocks all the time and do not say why. */
+    /**
+     * The most listings in one poll. More would be needed only if other processes kept marking
+     * blocks without naming their successors.
+     */
     private static final int MOST_LISTINGS = 5;
 
-    /** No live-store holds the spans of a block for longer. */
+    /** The longest time for which a live-store holds the spans of a block. */
     static final Duration REMEMBERED = Duration.ofDays(1);
 
-    /** From this many blocks on, a first poll saves enough to use the tenant's index. */
+    /** From this many blocks on, the first poll uses the tenant index instead of a listing. */
     static final int MANY_BLOCKS = SizeThresholds.get("manyBlocks", 1000);
 
     private final BlockStore store;
@@ -64,9 +67,9 @@ final class TenantBlockPoller {
     private volatile boolean startsFromFreshIndexes;
 
     /**
-     * What was found.
+     * The result of polling one tenant.
      *
-     * @param damaged what is wrong with blocks that had to be left out, one text each
+     * @param damaged one message for each block that had to be left out
      * @param seenChanges the {@link BlockList#changeCount} up to which own changes are in it
      * @param listing null in the result of {@link #poll}
      */
@@ -95,7 +98,7 @@ final class TenantBlockPoller {
         }
     }
 
-    /** What several threads find. */
+    /** Collects the results of several threads. */
     private static final class Found {
         final List<BlockMeta> live = Collections.synchronizedList(new ArrayList<>());
         final List<CompactedBlock> compacted = Collections.synchronizedList(new ArrayList<>());
@@ -171,7 +174,10 @@ final class TenantBlockPoller {
         startsFromFreshIndexes = true;
     }
 
-    /** An index of the last interval is as new as those that later polls accept. */
+    /**
+     * Returns whether a tenant index can replace the first listing. One from the last interval is
+     * as fresh as those that later polls accept.
+     */
     private boolean replacesFirstListing(TenantIndex index) {
         Duration age = Duration.between(index.createdAt(), clock.instant());
         return startsFromFreshIndexes
@@ -207,7 +213,7 @@ final class TenantBlockPoller {
         return list(tenant, null);
     }
 
-    /** As {@link #list(TenantId)}; {@code stored} is the tenant's index if it was just read. */
+    /** Lists a tenant's blocks; {@code stored} is its tenant index if that was just read. */
     private Result list(TenantId tenant, TenantIndex stored) throws IOException {
         TenantBlocks known = list.blocks(tenant);
         for (int listing = 1; ; listing++) {
@@ -324,7 +330,9 @@ final class TenantBlockPoller {
         return !ended.stream().allMatch(now::isReplaced);
     }
 
-    /** What is done for others: where it fails, what was found is as true. */
+    /**
+     * Does the housekeeping for other processes. A failure here does not affect this poll's result.
+     */
     private void tidyUp(TenantId tenant, TenantIndex found, Result listed) {
         try {
             if (listed.listing.hasV2Index()) {
@@ -466,8 +474,8 @@ final class TenantBlockPoller {
     }
 
     /**
-     * Says how to repair a damaged meta; empty if the block has no valid copy of it, as when Tempo
-     * wrote the block.
+     * Returns advice on repairing damaged metadata; empty if the block has no valid copy of it, as
+     * when Tempo wrote the block.
      */
     private String remedy(TenantId tenant, UUID id) {
         try {

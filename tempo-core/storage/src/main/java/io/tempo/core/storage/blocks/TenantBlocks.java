@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The blocks of one tenant at one moment, so that each span is in one live block: a block that
- * another one {@linkplain BlockMeta#replaces replaces} is not live any more, whether or not it is
- * marked yet. Immutable.
+ * A snapshot of one tenant's blocks, in which each span is in one live block. A block that another
+ * one {@linkplain BlockMeta#replaces replaces} is no longer live, even if it is not marked yet.
+ * Immutable.
  */
 public final class TenantBlocks {
 

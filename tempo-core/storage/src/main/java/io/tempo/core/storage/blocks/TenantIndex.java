@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A tenant's list of blocks as one process wrote it for the others.
+ * A tenant's list of blocks, which one process stores so that the others need not list the bucket.
  *
  * @param createdAt when it was written
  * @param damaged why blocks are left out, one text each; only the protobuf form has these
@@ -20,7 +20,7 @@ public record TenantIndex(
         noCompact = List.copyOf(noCompact);
     }
 
-    /** A complete list. */
+    /** Creates the index of a complete block list. */
     public TenantIndex(Instant createdAt, TenantBlocks blocks) {
         this(createdAt, blocks, List.of(), List.of());
     }

@@ -139,7 +139,7 @@ final class TenantIndexProtobuf {
     /**
      * Reads what {@link #write} or Tempo wrote.
      *
-     * @param key of the object, for messages
+     * @param key the object's key, for messages
      */
     static TenantIndex read(InputStream stream, String key) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(stream);

@@ -17,8 +17,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * What one listing of a tenant has found in the folders of its blocks. It takes about 150 bytes for
- * a block, where the keys of its objects would take 3,000. Immutable.
+ * A compact summary of the block folders that one listing of a tenant has found. It takes about 150
+ * bytes for a block, where the keys of its objects would take 3,000. Immutable.
  */
 public final class TenantListing {
 

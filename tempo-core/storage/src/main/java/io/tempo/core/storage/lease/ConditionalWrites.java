@@ -68,7 +68,7 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
             store.putIfAbsent(trial, new byte[] {2});
             return "it ignored If-None-Match and replaced an existing object";
         } catch (PreconditionFailedException expected) {
-            // As it should be.
+            // Expected: the store has enforced the condition.
         }
         store.putIfUnchanged(trial, new byte[] {3}, first);
         try {
@@ -83,7 +83,7 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
      * Writes an object.
      *
      * @param content unlike any that the object had before
-     * @param version that is replaced; null for none
+     * @param version the version to replace; null if the object must not exist
      * @return the new version
      * @throws PreconditionFailedException if another writer has changed the object
      */

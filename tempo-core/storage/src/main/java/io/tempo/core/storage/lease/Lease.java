@@ -36,7 +36,7 @@ public final class Lease implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
 
-    /** How often a lease is to be renewed; an update is as good. */
+    /** How often a lease must be renewed. An update also renews it. */
     public static final Duration RENEWAL = Duration.ofSeconds(10);
 
     /**
@@ -71,11 +71,11 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    /** A moment by both clocks. */
+    /** A point in time by both the wall clock and the monotonic clock. */
     record Moment(Instant wall, long nanoTime) {}
 
     /**
-     * A lease that is not held before {@link #begin}.
+     * Creates a lease, which is not held until {@link #begin} is called.
      *
      * @param lock null in a bucket
      */
@@ -114,7 +114,7 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Keeps the lease.
+     * Renews the lease.
      *
      * @throws LeaseLostException if another process has taken over
      * @throws IOException if the store cannot be asked; the lease may still be this process'
@@ -129,7 +129,7 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    /** Takes the lease, if the object is as it was found. */
+    /** Acquires the lease, unless the object has changed since it was read. */
     synchronized void begin() throws IOException {
         write(this::held);
     }

@@ -2,7 +2,7 @@ package io.tempo.core.storage.lease;
 
 import java.io.IOException;
 
-/** This process no longer holds a {@link Lease}. */
+/** Thrown if this process no longer holds a {@link Lease}. */
 public final class LeaseLostException extends IOException {
 
     private static final long serialVersionUID = 1L;

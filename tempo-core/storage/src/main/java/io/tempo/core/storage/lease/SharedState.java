@@ -35,7 +35,7 @@ import java.util.function.LongSupplier;
  */
 public final class SharedState {
 
-    /** How long a holder may be silent before others take over. */
+    /** How long a holder may fail to renew the lease before others take over. */
     static final Duration SILENCE = Duration.ofSeconds(60);
 
     /** Attempts of a change that conflicts with other writers. */
@@ -46,7 +46,7 @@ public final class SharedState {
     private final String holder;
     private final Lease.Clocks clocks;
 
-    /** Null until the store has been probed. */
+    /** The store's conditional writes; null until it has been probed. */
     private ConditionalWrites writes;
 
     private JsonNode seenLease = MissingNode.getInstance();
@@ -63,7 +63,7 @@ public final class SharedState {
 
     private long settlesSince;
 
-    /** Of the last lease that this process wrote, or tried to. */
+    /** The ID of the last lease that this process wrote, or tried to write. */
     private String leaseId = "";
 
     /**
@@ -72,18 +72,18 @@ public final class SharedState {
     record Found(StoredState content, String version) {}
 
     /**
-     * @param key of an object that is written only through this class
+     * @param key the key of an object that is written only through this class
      * @param holder the name of this process in logs and status pages
-     * @param clock of this machine
+     * @param clock this machine's wall clock
      */
     public SharedState(ObjectStore store, String key, String holder, Clock clock) {
         this(store, key, holder, clock, System::nanoTime);
     }
 
     /**
-     * For simulations.
+     * Creates a state with a custom monotonic clock, for simulations.
      *
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
      */
     public SharedState(
             ObjectStore store, String key, String holder, Clock clock, LongSupplier nanoTime) {
@@ -123,7 +123,9 @@ public final class SharedState {
      */
     public record Holder(String name, OptionalLong renewals) {}
 
-    /** As {@link #currentHolder}, for a caller that watches whether the lease is renewed. */
+    /**
+     * Returns the {@link #currentHolder}, for a caller that watches whether the lease is renewed.
+     */
     public Optional<Holder> lastRenewal() throws IOException {
         StoredState now = read().content();
         OptionalLong renewals =
@@ -278,7 +280,7 @@ public final class SharedState {
         return now - seenSince < SILENCE.toNanos();
     }
 
-    /** Empty if another process was faster. */
+    /** Acquires the lease; empty if another process was faster. */
     private Optional<Lease> take(Found found, ProcessLocks.Held lock) throws IOException {
         leaseId = UUID.randomUUID().toString();
         Lease next = new Lease(this, writes(), leaseId, clocks, lock, found);

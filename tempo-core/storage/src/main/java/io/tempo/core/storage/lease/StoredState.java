@@ -74,14 +74,14 @@ record StoredState(ObjectNode document) {
         return lease().path("holder").asText("");
     }
 
-    /** A copy. */
+    /** Returns a copy of the state. */
     ObjectNode state() {
         return document.get(STATE) instanceof ObjectNode state
                 ? state.deepCopy()
                 : JsonNodeFactory.instance.objectNode();
     }
 
-    /** This with another state. */
+    /** Returns a copy with a changed state. */
     StoredState changed(Consumer<ObjectNode> change) {
         ObjectNode state = state();
         change.accept(state);
@@ -91,9 +91,9 @@ record StoredState(ObjectNode document) {
     }
 
     /**
-     * This with a lease that is renewed, or taken.
+     * Returns a copy in which the lease is acquired or renewed.
      *
-     * @param renewed by the holder's clock, for information only
+     * @param renewed the time by the holder's clock, for information only
      */
     StoredState heldBy(String id, String holder, Instant renewed) {
         long renewals = lease().path("renewals").asLong();
@@ -106,7 +106,7 @@ record StoredState(ObjectNode document) {
         return new StoredState(next);
     }
 
-    /** This with a free lease. */
+    /** Returns a copy in which the lease is free. */
     StoredState free() {
         ObjectNode next = document.deepCopy();
         next.remove(LEASE);

@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One copy of a trace, as a listing shows it. A trace has a pin for each time that it was pinned.
+ * A pinned copy of a trace, which outlives retention. A trace has a pin for each time that it was
+ * pinned.
  *
  * <p>A renewal is a later version of a pin, with more spans. Its id has the same upper half, and a
  * greater lower half.
  *
- * @param bytes of the object with its spans; 0 if that is missing
+ * @param bytes the size of the object with its spans; 0 if that is missing
  * @param isCommitted whether it has both its spans and its marker, and no renewal has replaced it.
  *     Queries read no other pins
  */
@@ -35,7 +36,7 @@ public record Pin(TenantId tenant, TraceId trace, UUID id, long bytes, boolean i
                 && lineage().equals(other.lineage());
     }
 
-    /** This pin once a renewal has replaced it. */
+    /** Returns this pin, marked as replaced by a renewal. */
     public Pin asReplaced() {
         return new Pin(tenant, trace, id, bytes, false);
     }

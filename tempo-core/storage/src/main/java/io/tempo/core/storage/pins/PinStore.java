@@ -41,7 +41,7 @@ import java.util.regex.Pattern;
  */
 public final class PinStore {
 
-    /** The top folder. */
+    /** The top-level folder of all pins. */
     public static final String FOLDER = "@pins";
 
     private static final String SPANS = ".otlp";
@@ -53,12 +53,12 @@ public final class PinStore {
                             + "/(?!\\.\\.?/)([\\w!.*'()-]{1,150})/([0-9a-f]{32})/"
                             + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
 
-    /** A pin that stays uncommitted for this long has lost its writer. */
+    /** A pin that stays uncommitted for this long counts as abandoned by its writer. */
     private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
 
     private final ObjectStore objects;
 
-    /** By name, the pins as listings have last shown them, committed or not. */
+    /** The pins from the latest listings, committed or not, by name. */
     private final NavigableMap<String, Pin> known = new ConcurrentSkipListMap<>();
 
     private volatile boolean lastPollFailed;
@@ -177,7 +177,10 @@ public final class PinStore {
         return List.copyOf(knownIn(folder(tenant)).values());
     }
 
-    /** A listing has the versions of a pin next to each other, the latest last. */
+    /**
+     * Marks the pins that a renewal has replaced. A listing has the versions of a pin next to each
+     * other, the latest last.
+     */
     private static void markReplaced(List<Pin> pins) {
         Pin current = null;
         for (int i = pins.size() - 1; i >= 0; i--) {
@@ -247,8 +250,8 @@ public final class PinStore {
                         pin.id().getMostSignificantBits(),
                         pin.id().getLeastSignificantBits() + step);
         Pin renewal = write(pin.tenant(), pin.trace(), id, content);
-        // Whoever deletes the pin after this check lists its versions afterwards, and finds this
-        // one.
+        // A process that deletes the pin after this check lists its versions afterwards, and finds
+        // this one.
         if (list(pin.tenant(), pin.trace()).contains(pin) && commit(renewal)) {
             return Renewal.REPLACED;
         }
@@ -318,7 +321,7 @@ public final class PinStore {
     /**
      * Deletes the pins that calls of this method have found uncommitted or replaced for an hour.
      *
-     * @param now of a clock that does not jump
+     * @param now the time by a clock that does not jump
      */
     public synchronized void deleteAbandoned(Instant now) throws IOException {
         Map<Pin, Instant> waiting = new HashMap<>();

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * Computes an aggregate over the spans of a spanset (specification 5.5). Only numbers count, but
  * the extremes of texts without any number are texts. The result does not depend on the order of
- * the spans, which differs between memory and blocks. For one thread.
+ * the spans, which differs between memory and blocks. Not thread-safe.
  */
 final class Aggregator {
 

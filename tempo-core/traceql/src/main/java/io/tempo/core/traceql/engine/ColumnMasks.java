@@ -3,9 +3,8 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.model.LittleEndian;
 
 /**
- * Tests 64 values of a column into a word of bits, without branches. Kinds of spans and the
- * presence of attributes change from span to span, so a branch would be mispredicted at every other
- * one.
+ * Evaluates a test on 64 values of a column at a time into a bit mask, without branches. Span kinds
+ * and the presence of attributes change from span to span, so a branch would often be mispredicted.
  */
 final class ColumnMasks {
 
@@ -53,7 +52,7 @@ final class ColumnMasks {
         }
     }
 
-    /** Of up to 64 bytes, none of which is negative. */
+    /** Returns a bit mask of the non-zero bytes among up to 64 bytes, none of which is negative. */
     private static long nonZero(byte[] bytes, int from, int count) {
         long word = 0;
         int i = 0;

@@ -5,7 +5,10 @@ import io.tempo.core.traceql.Intrinsic;
 
 import java.util.Map;
 
-/** A table that has the values of computed intrinsics, and not what they were computed from. */
+/**
+ * A table that provides the values of computed intrinsics directly, without the data that they were
+ * computed from.
+ */
 public interface ComputedFieldTable {
 
     /** For each such intrinsic that a query may read, its value in each row. */

@@ -9,7 +9,7 @@ import io.tempo.core.traceql.SpanRelations;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tells which conditions of a filter one and the same event, or link, must meet. */
+/** Determines which conditions of a filter must be met by the same event, or by the same link. */
 final class Conjunctions {
 
     private Conjunctions() {}

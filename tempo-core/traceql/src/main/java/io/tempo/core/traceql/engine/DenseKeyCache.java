@@ -8,7 +8,7 @@ import java.util.Arrays;
 /**
  * Remembers the keys of an attribute's values in an array, where these lie close together: ids of
  * texts, status codes, sizes, booleans. Each is then hashed once instead of once for each row. Only
- * rows of the first row's type are remembered. For one thread.
+ * rows of the first row's type are remembered. Not thread-safe.
  */
 final class DenseKeyCache {
 
@@ -25,7 +25,7 @@ final class DenseKeyCache {
 
     private long least;
 
-    /** By value less {@link #least}; 0 where unknown. */
+    /** The key of each value, indexed by the value minus {@link #least}; 0 where unknown. */
     private int[] keys = new int[0];
 
     /** Forgets all keys, and remembers none. */
@@ -80,9 +80,10 @@ final class DenseKeyCache {
     }
 
     /**
-     * Gives the keys of rows from {@code rows[from]} on, up to the first whose key is unknown.
+     * Writes the keys of the rows from {@code rows[from]} on, and stops at the first whose key is
+     * unknown.
      *
-     * @return where in {@code rows} that one is; {@code count} if there is none
+     * @return the index in {@code rows} at which it stopped; {@code count} if all keys were known
      */
     int load(int[] rows, int from, int count, int[] out) {
         int[] known = keys;

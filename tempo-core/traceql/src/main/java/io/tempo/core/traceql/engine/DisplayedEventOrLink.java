@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Chooses the event, or the link, whose fields a result shows, so that they belong together. For
- * one thread.
+ * Chooses the event, or the link, whose fields a result shows, so that they belong together. Not
+ * thread-safe.
  */
 final class DisplayedEventOrLink {
 
@@ -24,7 +24,7 @@ final class DisplayedEventOrLink {
 
     /**
      * @param starts the first event or link of each span, and one more
-     * @param readers of all shown fields of that level
+     * @param readers the readers of all displayed fields of that level
      */
     DisplayedEventOrLink(
             int[] starts, List<DisplayReader> readers, Optional<MatchedSpanParts> matched) {

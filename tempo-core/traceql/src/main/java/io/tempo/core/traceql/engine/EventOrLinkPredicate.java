@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Several conditions on events (or on links) that one and the same event of a span has to meet
- * (specification 4.8: a filter that is a pure conjunction).
+ * Several conditions that the same event, or the same link, of a span must all meet (specification
+ * 4.8: a filter that is a pure conjunction).
  */
 final class EventOrLinkPredicate extends Predicate {
 

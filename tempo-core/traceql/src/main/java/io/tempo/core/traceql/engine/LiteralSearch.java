@@ -27,7 +27,7 @@ import java.util.OptionalDouble;
  * than decompressing them. Immutable.
  */
 public final class LiteralSearch {
-    /** A table with fewer pages is evaluated at once. */
+    /** A table with fewer pages is evaluated directly, without a literal search. */
     private static final int MIN_PAGES = 4;
 
     private final List<TableColumn> columns;

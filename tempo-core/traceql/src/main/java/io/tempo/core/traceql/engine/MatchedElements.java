@@ -10,7 +10,7 @@ import io.tempo.core.traceql.Scope;
 import java.util.BitSet;
 import java.util.Optional;
 
-/** The elements of an array that meet one comparison. For one thread. */
+/** The elements of an array that meet one comparison. Not thread-safe. */
 final class MatchedElements implements MatchedSpanParts {
 
     private final TableContext context;
@@ -41,7 +41,7 @@ final class MatchedElements implements MatchedSpanParts {
     }
 
     /**
-     * Empty unless the condition compares the attribute.
+     * Creates the matcher; empty unless the condition compares the attribute.
      *
      * @param array has the attribute's value whenever {@link #find} is called
      */
@@ -88,7 +88,7 @@ final class MatchedElements implements MatchedSpanParts {
                 found.set(i, holds());
             }
         }
-        // These two are false for the array as a whole if one element fails.
+        // These two operators are false for the whole array if one element fails.
         boolean needsAll =
                 operator == Operator.NOT_REGEX
                         || (operator == Operator.NOT_EQUAL && !(other instanceof Literal));

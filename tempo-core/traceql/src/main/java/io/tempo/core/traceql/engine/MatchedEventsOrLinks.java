@@ -5,7 +5,7 @@ import io.tempo.core.traceql.FieldExpression;
 import java.util.BitSet;
 import java.util.Optional;
 
-/** The events, or links, of a span that meet one condition. For one thread. */
+/** The events, or links, of a span that meet one condition. Not thread-safe. */
 final class MatchedEventsOrLinks implements MatchedSpanParts {
 
     private final TableContext context;
@@ -13,7 +13,10 @@ final class MatchedEventsOrLinks implements MatchedSpanParts {
     private final FieldExpression condition;
     private final Cell result = new Cell();
 
-    /** Those of the whole table, if the condition tests one field; else {@link #node} is set. */
+    /**
+     * The matching events or links of the whole table, if the condition tests one field; otherwise
+     * {@link #node} is set.
+     */
     private Bits children;
 
     private ValueNode node;
@@ -24,7 +27,7 @@ final class MatchedEventsOrLinks implements MatchedSpanParts {
         this.condition = condition;
     }
 
-    /** Empty if the condition does not test that level. */
+    /** Creates the matcher; empty if the condition does not test that level. */
     static Optional<MatchedSpanParts> of(
             TableContext context, Level level, FieldExpression condition) {
         return Conjunctions.tests(condition, level)

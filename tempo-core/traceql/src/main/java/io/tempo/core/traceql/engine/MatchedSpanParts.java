@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the parts of a span by which it has passed some stages. Parts are its events, its links, or
- * the elements of one of its arrays. For one thread.
+ * the elements of one of its arrays. Not thread-safe.
  */
 @FunctionalInterface
 interface MatchedSpanParts {

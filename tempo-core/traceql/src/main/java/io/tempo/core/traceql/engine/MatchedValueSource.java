@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * Reads a field of spans that have passed some stages. Of several events, links or array elements
  * it takes the first that the stages' filters have matched, and that has a value. If they have
- * matched none, it reads the field as usual. For one thread.
+ * matched none, it reads the field as usual. Not thread-safe.
  */
 final class MatchedValueSource {
 
@@ -24,13 +24,18 @@ final class MatchedValueSource {
         return find(context, field, stages).orElseGet(() -> FieldSource.of(context, field));
     }
 
-    /** As {@link #of}, but chooses only among events and links. */
+    /**
+     * Works like {@link #of}, but chooses only among events and links, not among array elements.
+     */
     static FieldSource withWholeArrays(TableContext context, Field field, List<Stage> stages) {
         FieldSource source = FieldSource.of(context, field);
         return choosingChildren(context, field, stages, source).orElse(source);
     }
 
-    /** As {@link #of}; empty if there is nothing to choose, so that faster readers will do. */
+    /**
+     * Works like {@link #of}, but returns nothing if there is nothing to choose, so that a faster
+     * reader can be used.
+     */
     static Optional<FieldSource> find(TableContext context, Field field, List<Stage> stages) {
         Optional<FieldSource> elements = choosingElements(context, field, stages);
         Level level = Column.of(field).level();

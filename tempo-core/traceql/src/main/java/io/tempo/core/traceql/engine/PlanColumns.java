@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The columns that a query is expected to read. One that is missing here only costs a wait. */
+/**
+ * Lists the columns that a query is expected to read, for prefetching. A column that is missing
+ * here only costs another round trip.
+ */
 public final class PlanColumns {
 
     private static final List<TableColumn> TREE =

@@ -24,9 +24,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tells which queries may find other traces than in earlier releases. Such a change must not delete
- * traces unannounced. Each release that changes what a query matches raises the revision.
- * Thread-safe.
+ * Identifies the queries that may match other traces than in earlier releases, so that retention
+ * rules do not delete traces unannounced. Each release that changes what a query matches raises the
+ * revision. Thread-safe.
  */
 public final class QuerySemanticsRevision {
 

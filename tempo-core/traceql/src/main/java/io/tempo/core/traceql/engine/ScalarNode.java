@@ -8,7 +8,7 @@ import io.tempo.core.traceql.Static;
 import java.util.List;
 
 /**
- * A side of a scalar filter, bound to a table: a number computed from a spanset. For one thread.
+ * A side of a scalar filter, bound to a table: a number computed from a spanset. Not thread-safe.
  */
 abstract class ScalarNode {
 

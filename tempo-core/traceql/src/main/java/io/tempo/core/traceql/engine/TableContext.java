@@ -27,7 +27,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/** A table and what is derived from it while a query runs over it. For one thread. */
+/** A table, with the values that are derived from it while a query runs on it. Not thread-safe. */
 final class TableContext {
 
     final TraceTable table;
@@ -56,7 +56,7 @@ final class TableContext {
     }
 
     /**
-     * @param steps of the work that follows, as for {@link CancellationPoint#pass}
+     * @param steps the amount of work that follows, as for {@link CancellationPoint#pass}
      * @throws CancellationException if nobody waits for the answer any more
      */
     void checkCancelled(long steps) {
@@ -189,7 +189,7 @@ final class TableContext {
         spans.andNot(hidden);
     }
 
-    /** Where the table has some words. */
+    /** Returns where some words occur in the table. */
     WordMatches matches(SearchWords words) {
         return wordMatches.computeIfAbsent(words, w -> new WordMatches(this, w));
     }

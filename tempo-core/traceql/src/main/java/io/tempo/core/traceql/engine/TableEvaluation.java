@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A query over one table, its filters already evaluated. For one thread, and not after the table's
- * columns are let go.
+ * The evaluation of a query on one table, with its filters already applied. Not thread-safe, and
+ * unusable once the table's columns are released.
  */
 public final class TableEvaluation {
 
@@ -54,14 +54,14 @@ public final class TableEvaluation {
     }
 
     /**
-     * Spans that may be in the answer. If {@link #isExact}, those that are; otherwise at least
-     * those; of size 0 where it is plain that there are none. Not to be changed.
+     * Returns the spans that may be in the result: exactly those if {@link #isExact}, and otherwise
+     * a superset. The set has size 0 if there clearly are none. Callers must not modify it.
      */
     public Bits candidates() {
         return candidates;
     }
 
-    /** Takes some traces out of the answer. */
+    /** Excludes some traces from the result. */
     public void skip(TraceIds traces) {
         if (traces.isEmpty() || candidates.isEmpty()) {
             return;
@@ -101,7 +101,7 @@ public final class TableEvaluation {
     }
 
     /**
-     * What the answer shows of a span, beside its fixed fields.
+     * Returns the attributes that the result shows for a span, besides its fixed fields.
      *
      * @param excerpt about how many characters are shown of a value that only {@code words()} asks
      *     for; 0 for all
@@ -134,9 +134,7 @@ public final class TableEvaluation {
         return attributes;
     }
 
-    /**
-     * Of several events or links with the field, the one whose text has the most words is shown.
-     */
+    /** Returns a field's value from the event or link whose text has the most search words. */
     private Value withMostWords(DisplayReader reader, SearchWords words, int span) {
         Value best = reader.read(span);
         if (!hasChildren(reader)) {
@@ -186,7 +184,7 @@ public final class TableEvaluation {
     }
 
     /**
-     * Those of the {@link #candidates} that pass one more filter.
+     * Returns the {@link #candidates} that pass one more filter.
      *
      * @throws TraceQlEvaluationException if it cannot be evaluated on them
      */

@@ -4,7 +4,7 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 
 /**
- * {@code text operator literal}, as queries evaluate it, for texts outside a table. Thread-safe.
+ * Compares a text with a literal as TraceQL does, for texts that are not in a table. Thread-safe.
  */
 public final class TextComparison {
     private final TextTest test;

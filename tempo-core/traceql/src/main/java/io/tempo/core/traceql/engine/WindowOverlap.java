@@ -4,7 +4,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 
-/** Which traces of a table overlap a time window, as far as the table's statistics tell. */
+/** Classifies from a table's statistics whether its traces overlap a time window. */
 public enum WindowOverlap {
     NONE,
     /** The times of the traces have to be read. */

@@ -27,7 +27,7 @@ import java.util.TreeSet;
 
 /**
  * The spans of a table for which {@code words("…")} is true: in each trace that has all the words,
- * the spans that have the most of them. For one thread.
+ * the spans that have the most of them. Not thread-safe.
  *
  * <p>Each string of a dictionary is tested once, for all words together. After that a value costs
  * an array look-up. Keys are read one after the other, so memory does not grow with their number.
@@ -74,7 +74,7 @@ final class WordMatches {
         wordsOfString = new long[0];
     }
 
-    /** The matching spans. Not to be changed. */
+    /** Returns the matching spans. Callers must not modify the set. */
     Bits spans() {
         return spans;
     }

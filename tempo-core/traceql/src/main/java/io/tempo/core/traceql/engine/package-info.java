@@ -13,15 +13,15 @@
  * <p>The main groups of classes, each with the one to read first:
  *
  * <ul>
- *   <li>Filters on whole columns: {@code PredicateBinder}, with {@code Predicate},
- *       {@code FieldTest} and {@code TextTest}.
- *   <li>Expressions on one span at a time: {@code ValueNode}, with {@code Cell} and
- *       {@code Operators}.
- *   <li>Stages: {@code StageNode}, with {@code SpansetNode}, {@code TreeRelation} and
- *       {@code Aggregator}.
+ *   <li>Filters on whole columns: {@code PredicateBinder}, with {@code Predicate}, {@code
+ *       FieldTest} and {@code TextTest}.
+ *   <li>Expressions on one span at a time: {@code ValueNode}, with {@code Cell} and {@code
+ *       Operators}.
+ *   <li>Stages: {@code StageNode}, with {@code SpansetNode}, {@code TreeRelation} and {@code
+ *       Aggregator}.
  *   <li>Values for grouping and for metrics: {@code SpanKeys}, {@code SpanNumbers}. {@code
  *       MatchedValueSource} chooses among the events, links and array elements of a span.
- *   <li>What a query reads and shows: {@code PlanColumns}, {@code DisplayedFields}.
+ *   <li>The columns that a query reads and shows: {@code PlanColumns}, {@code DisplayedFields}.
  * </ul>
  */
 package io.tempo.core.traceql.engine;

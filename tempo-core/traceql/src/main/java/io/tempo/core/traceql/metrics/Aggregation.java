@@ -5,7 +5,7 @@ import io.tempo.core.traceql.Pipeline;
 
 /**
  * One function of a metrics query that counts every matching span, so that it can be computed from
- * counts that were made earlier.
+ * precomputed counts.
  *
  * @param pipeline selects the spans
  * @param isWeighted whether each span counts with its weight from sampling

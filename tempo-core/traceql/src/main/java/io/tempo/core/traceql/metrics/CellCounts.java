@@ -13,7 +13,7 @@ final class CellCounts {
 
     private final int width;
 
-    /** Which cells the counts are for, ascending; null if they are for all. */
+    /** The cells that the counts belong to, ascending; null if there is a count for every cell. */
     private int[] cells = {};
 
     private double[] counts = {};
@@ -43,7 +43,7 @@ final class CellCounts {
         add(row.cells, row.values, row.size);
     }
 
-    /** Makes a row of the same width have these counts. */
+    /** Copies these counts into a row of the same width. */
     void copyTo(SparseRow row) {
         if (cells == null) {
             row.setNonZero(counts, 0);

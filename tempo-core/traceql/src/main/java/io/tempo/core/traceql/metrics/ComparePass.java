@@ -35,9 +35,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * One pass of {@code compare} over the spans of a table that count, attribute after attribute. Each
- * costs a key and an addition per value that occurs, and for a range query the additions again for
- * its frequent values; objects are made only of these. For one thread.
+ * One pass of {@code compare} over the counted spans of a table, one attribute at a time. Each
+ * occurrence of a value costs a key lookup and an addition. A range query repeats the additions for
+ * the frequent values, and only these become objects. Not thread-safe.
  */
 final class ComparePass {
 
@@ -59,7 +59,7 @@ final class ComparePass {
     private final ComparedSeries result;
     private final IntervalWindow window;
 
-    /** Of the window. */
+    /** The number of intervals in the window. */
     private final int intervals;
 
     private final BooleanSupplier cancelled;
@@ -68,7 +68,7 @@ final class ComparePass {
 
     private final EntryKeys entryKeys = new EntryKeys();
 
-    /** By key: in the baseline, then in the selection. */
+    /** The frequencies by key: first in the baseline, then in the selection. */
     private double[] frequency = new double[128];
 
     private final DenseValueCounts keyed;
@@ -228,8 +228,8 @@ final class ComparePass {
     }
 
     /**
-     * As {@link #count}, of an attribute whose values are all equally rare: those that are kept
-     * are as good as any others, and no more than are shown.
+     * A variant of {@link #count} for an attribute whose values are all equally rare, such as IDs.
+     * It keeps only as many arbitrary values as are shown.
      */
     private void countIds(String name, AttributeEntries entries, int[] cells) {
         int[] owners = entries.owners();
@@ -252,7 +252,7 @@ final class ComparePass {
         result.addTotal(name, totals, window);
     }
 
-    /** As {@link #count}, of an attribute with many values. */
+    /** A variant of {@link #count} for a high-cardinality attribute. */
     private void countMany(String name, AttributeEntries entries, SpanCellMapping places) {
         entryKeys.begin(entries);
         double[] totals = new double[2 * intervals];
@@ -326,7 +326,7 @@ final class ComparePass {
         }
     }
 
-    /** As {@link #count(Field)}, of a field with many values. */
+    /** A variant of {@link #count(Field)} for a high-cardinality field. */
     private void countMany(Field field, SpanKeys column) {
         double[] totals = new double[2 * intervals];
         boolean any = false;
@@ -399,8 +399,9 @@ final class ComparePass {
     }
 
     /**
-     * Gives a row of {@link #keyed} to each value that is frequent enough to be kept, 0 to others.
-     * Where there is but one interval, the rows have the frequencies; else they are empty.
+     * Assigns a row of {@link #keyed} to each value that is frequent enough to be kept, and 0 to
+     * the others. With a single interval, the rows already hold the frequencies; otherwise they are
+     * empty.
      */
     private int[] frequentRows(int bound) {
         FrequentKeys frequent = new FrequentKeys(frequency, bound, result.kept());
@@ -439,7 +440,7 @@ final class ComparePass {
         return n;
     }
 
-    /** In four parts, which the processor adds side by side. */
+    /** Sums in four independent parts, which the processor adds in parallel. */
     private static double sum(double[] numbers, int from, int to) {
         double a = 0;
         double b = 0;

@@ -21,10 +21,10 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * How often each value of each attribute occurs in the selection and in the baseline of {@code
- * compare}. Of values that are too many, the most frequent ones are kept; how often the attribute
- * occurs at all is exact. Likewise, of attributes that are too many or take too much memory the
- * most frequent ones are kept, and long values are shortened; {@link #warnings} reports both.
+ * Counts how often each value of each attribute occurs in the selection and in the baseline of
+ * {@code compare}. If an attribute has too many values, the most frequent are kept, and its total
+ * stays exact. If there are too many attributes for the limit or the memory, the most frequent are
+ * kept, and long values are shortened; {@link #warnings} reports both.
  */
 final class ComparedSeries extends UnitSeries {
 
@@ -57,7 +57,7 @@ final class ComparedSeries extends UnitSeries {
     private final SeriesMemory memory;
     private final int intervals;
 
-    /** By canonical name. */
+    /** The counts of each attribute, by its canonical name. */
     private final Map<String, Occurrences> attributes = new HashMap<>();
 
     /** The counts of one value on their way in or out. */
@@ -127,7 +127,7 @@ final class ComparedSeries extends UnitSeries {
         return sampled[BASELINE] > 0 || sampled[SELECTION] > 0;
     }
 
-    /** As {@link PartialSeries#rareSides}. */
+    /** Implements {@link PartialSeries#rareSides}. */
     int rareSides() {
         int sides = 0;
         for (int group = BASELINE; group <= SELECTION; group++) {
@@ -207,7 +207,7 @@ final class ComparedSeries extends UnitSeries {
         return AnyValue.newBuilder().setStringValue(text.substring(0, end) + ELLIPSIS).build();
     }
 
-    /** Takes memory for an attribute; gives it back if negative. */
+    /** Reserves memory for an attribute, or releases it if the amount is negative. */
     private void reserve(Occurrences occurrences, long more) {
         memory.reserve(more, size);
         occurrences.bytes += more;

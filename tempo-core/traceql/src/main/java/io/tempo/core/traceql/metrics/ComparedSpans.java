@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntToDoubleFunction;
 
-/** The spans that count: where each does, and how much. */
+/** The spans that {@code compare} counts, each with its cell and its weight. */
 final class ComparedSpans {
     int[] spans;
 
@@ -23,7 +23,7 @@ final class ComparedSpans {
     int count;
 
     /**
-     * @param expected how many there will be, about
+     * @param expected the approximate number of spans that will be added
      */
     private ComparedSpans(int expected) {
         this.spans = new int[expected + 1];
@@ -100,7 +100,7 @@ final class ComparedSpans {
      * Finds the intervals that have spans, and changes {@link #cells} to those of that window. To
      * be called once, when all spans are added and there is at least one.
      *
-     * @param intervals of the query
+     * @param intervals the number of the query's intervals
      */
     IntervalWindow narrow(int intervals) {
         int first = intervals;

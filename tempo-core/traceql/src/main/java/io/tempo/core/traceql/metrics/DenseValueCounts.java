@@ -9,7 +9,7 @@ import java.util.Arrays;
  */
 final class DenseValueCounts implements AutoCloseable {
 
-    /** As many numbers as fit into a processor's L2 cache. */
+    /** The most numbers in the array, so that it fits into a processor's L2 cache. */
     private static final int MOST = 1 << 17;
 
     /** Cells per input row at most, so that clearing and summing them stays cheap. */

@@ -17,13 +17,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * {@code compare} on a row group with a flat table. The fields of that table are counted exactly.
- * The others come from a sample of the baseline's traces and one of the selection's, each weighted
- * to the exact size of its set. For one thread.
+ * Evaluates {@code compare} on a row group that has a flat table. The fields of that table are
+ * counted exactly. The others come from one sample of the baseline's traces and one of the
+ * selection's, each weighted to the exact size of its set. Not thread-safe.
  */
 public final class FlatTableCompare {
 
-    /** So many keys share the same few leaves, which further ones would only name again. */
+    /**
+     * The most keys to prefetch. This many already cover the few leaf columns that all keys share.
+     */
     private static final int MAX_KEYS_READ_AHEAD = 10_000;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -34,7 +36,7 @@ public final class FlatTableCompare {
      */
     private static final int MAX_PAGES = 2;
 
-    /** A page of a typical column has the spans of about so many traces. */
+    /** The approximate number of traces whose spans are on one page of a typical column. */
     private static final int TRACES_PER_PAGE = 256;
 
     /**
@@ -99,7 +101,7 @@ public final class FlatTableCompare {
      * Counts the other fields, after all rows of the flat table.
      *
      * @param size the most traces of the baseline, and of the selection
-     * @param wholeSides those that are not sampled, as in {@link PartialSeries#rareSides}
+     * @param wholeSides the sides that are not sampled, as in {@link PartialSeries#rareSides}
      */
     public void addSample(int size, int wholeSides) {
         double[][] factors = new double[weights.length][rowGroup.traceCount()];
@@ -127,8 +129,9 @@ public final class FlatTableCompare {
     }
 
     /**
-     * A uniform sample of some traces. A block is sorted by id, so its first traces are one, and
-     * lie on few pages. If ids begin with a time, the sample is spread over the row group.
+     * Draws a uniform sample of some traces. A block is sorted by ID, so its first traces are a
+     * uniform sample that lies on few pages. If IDs begin with a time, the sample is spread over
+     * the row group.
      */
     private int[] draw(int[] traces, int size) {
         if (traces.length <= LEAST_TRACES) {

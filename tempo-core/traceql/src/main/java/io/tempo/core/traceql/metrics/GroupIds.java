@@ -13,7 +13,7 @@ import java.util.List;
 /**
  * Numbers the combinations of values that spans of one table have in the grouping attributes, from
  * 0 in order of first sight. The first attribute's keys are looked up in an array, each further one
- * costs a probe of an open-addressing table. For one thread.
+ * costs a probe of an open-addressing table. Not thread-safe.
  */
 public final class GroupIds {
 
@@ -30,7 +30,7 @@ public final class GroupIds {
 
     private int[] keys = new int[SpanBatch.CAPACITY];
 
-    /** No groups yet. */
+    /** Creates an instance without groups. */
     public GroupIds(TableEvaluation evaluation, List<Field> by) {
         columns = new SpanKeys[by.size()];
         steps = new HashIndex[by.size()];
@@ -67,12 +67,12 @@ public final class GroupIds {
         }
     }
 
-    /** How many groups there are; without attributes, one. */
+    /** Returns the number of groups; 1 without grouping attributes. */
     public int size() {
         return columns.length == 0 ? 1 : steps[columns.length - 1].size();
     }
 
-    /** What a group's spans have in common. */
+    /** Returns the labels that a group's spans share. */
     SeriesKey key(int group) {
         AnyValue[] values = new AnyValue[columns.length];
         int at = group;

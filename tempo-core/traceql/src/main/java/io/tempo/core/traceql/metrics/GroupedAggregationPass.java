@@ -20,9 +20,9 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
 /**
- * One pass of a function over the spans of one table. Costs, per span, the time's interval, the
- * group's number and one addition, a few array reads each; group values become labels once per
- * group. For one thread.
+ * One pass of a metrics function over the spans of one table. Each span costs a few array reads to
+ * find its interval and its group, and one addition. Group values become labels once per group. Not
+ * thread-safe.
  */
 final class GroupedAggregationPass {
 
@@ -43,7 +43,7 @@ final class GroupedAggregationPass {
     /** If only some groups are counted, their keys; otherwise null. */
     private final List<SeriesKey> someKeys;
 
-    /** By the number in {@link #groups}, the place in {@link #someKeys}, or -1. */
+    /** Maps each number in {@link #groups} to its index in {@link #someKeys}, or to -1. */
     private int[] places = {};
 
     private int placed;
@@ -138,7 +138,7 @@ final class GroupedAggregationPass {
         }
     }
 
-    /** As {@link GroupIds#load}; -1 for a group that is not counted. */
+    /** Loads groups like {@link GroupIds#load}, with -1 for a group that is not counted. */
     private void loadGroups(int[] spans, int count, int[] found) {
         groups.load(spans, count, found);
         if (someKeys == null) {
@@ -159,7 +159,7 @@ final class GroupedAggregationPass {
     /**
      * Offers spans as exemplars: the winner of each aligned slot, else the first of each trace.
      *
-     * @param keys those of the groups, by number
+     * @param keys the groups' keys, by group number
      */
     void addExemplars(List<SeriesKey> keys, ExemplarSet exemplars, BooleanSupplier cancelled) {
         if (counted == null || !any) {
@@ -260,7 +260,7 @@ final class GroupedAggregationPass {
         return exponent[0];
     }
 
-    /** What was measured; NaN where the point of the series is to be shown. */
+    /** Returns an exemplar's measured value; NaN if the series' own point is to be shown. */
     private double value(int[] span) {
         return switch (function.function()) {
             case RATE, COUNT_OVER_TIME, HISTOGRAM_OVER_TIME -> Double.NaN;
@@ -272,7 +272,7 @@ final class GroupedAggregationPass {
         };
     }
 
-    /** A field that exemplars show, with its name, which takes a while to make. */
+    /** A field that exemplars show, with its name, which is expensive to build. */
     private record Label(Field field, String name) {}
 
     private List<Label> exemplarLabels() {

@@ -6,10 +6,13 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Rows of numbers, one for each interval. For one thread. */
+/**
+ * A growable matrix of numbers, in which each row has one cell for each time interval. Not
+ * thread-safe.
+ */
 final class IntervalMatrix {
 
-    /** Row after row. */
+    /** The cells, in row-major order. */
     double[] cells = new double[0];
 
     private final int intervals;
@@ -17,11 +20,11 @@ final class IntervalMatrix {
     private final SeriesMemory memory;
     private int rows;
 
-    /** Null until a row is written or read. */
+    /** A scratch row for encoding; null until a row is written or read. */
     private SparseRow sparse;
 
     /**
-     * @param empty what a new cell holds
+     * @param empty the initial value of a new cell
      */
     IntervalMatrix(int intervals, double empty, SeriesMemory memory) {
         this.intervals = intervals;
@@ -29,7 +32,7 @@ final class IntervalMatrix {
         this.memory = memory;
     }
 
-    /** Makes room for so many rows; new ones are empty. */
+    /** Grows the matrix to this many rows; new rows are empty. */
     void grow(int wanted) {
         if (wanted <= rows) {
             return;
@@ -51,7 +54,7 @@ final class IntervalMatrix {
         return rows;
     }
 
-    /** Where a row begins. */
+    /** Returns the index of a row's first cell. */
     int start(int row) {
         return row * intervals;
     }

@@ -6,12 +6,12 @@ package io.tempo.core.traceql.metrics;
  * the baseline, then those of the selection.
  *
  * @param first the earliest of them
- * @param count how many there are, at least one
- * @param all how many the query has
+ * @param count the number of intervals in the window, at least one
+ * @param all the number of intervals in the whole query
  */
 record IntervalWindow(int first, int count, int all) {
 
-    /** Cells of a row. */
+    /** Returns the number of cells in a row. */
     int width() {
         return 2 * count;
     }

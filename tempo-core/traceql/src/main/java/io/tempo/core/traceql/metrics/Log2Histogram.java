@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * How many values in each bucket: bucket {@code e} holds what is above 2<sup>e-1</sup> and at most
- * 2<sup>e</sup>. Only buckets that were hit have a row. Floats have over 2,000 buckets, so a group
- * finds its rows through pages of 64, of which integers and durations need one.
+ * Histograms with power-of-two buckets: bucket {@code e} counts the values above 2<sup>e-1</sup>
+ * and up to 2<sup>e</sup>. Only non-empty buckets have a row. Floats have over 2,000 buckets, so a
+ * group finds its rows through pages of 64 buckets; integers and durations need only one page.
  */
 final class Log2Histogram extends Accumulator {
 
@@ -29,7 +29,7 @@ final class Log2Histogram extends Accumulator {
     /** By group and page, where the page ends in {@link #rows}; 0 where there is none. */
     private int[] pages = new int[0];
 
-    /** By page and exponent, the row and one more; 0 where there is none. */
+    /** For each page and exponent, its row plus one; 0 where there is none. */
     private int[] rows = new int[0];
 
     private int pagedRows;
@@ -139,7 +139,7 @@ final class Log2Histogram extends Accumulator {
         return grid.rows();
     }
 
-    /** Whether some bucket is none of the integers'. */
+    /** Returns whether any bucket lies outside the range of integers. */
     boolean hasFloatBuckets() {
         return hasFloatBuckets;
     }
@@ -179,7 +179,7 @@ final class Log2Histogram extends Accumulator {
         }
     }
 
-    /** An exponent that was read. */
+    /** Validates an exponent that was decoded. */
     static int checked(int exponent) throws IOException {
         if (exponent < SpanNumbers.MIN_EXPONENT || exponent > SpanNumbers.MAX_EXPONENT) {
             throw new IOException("there is no bucket " + exponent);

@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Gives the spans of a table that a pipeline finds and that start in the window, in batches. Where
- * the pipeline only filters, they come from a bitset and the column of start times alone; else from
- * the spansets of one trace after the other. For one thread.
+ * Supplies, in batches, the spans of a table that match a pipeline and start in the window. If the
+ * pipeline only filters, they come from a bitset and the column of start times alone. Otherwise
+ * they come from the spansets of one trace at a time. Not thread-safe.
  */
 final class MatchingSpanBatches {
 
@@ -30,10 +30,10 @@ final class MatchingSpanBatches {
     private final Bits candidates;
     private final long[] starts;
 
-    /** Null where nothing is left out. */
+    /** The sampler; null if all spans are used. */
     private final StratifiedRowSampler sampler;
 
-    /** How many spans each span that is given now stands for. */
+    /** The number of spans that each currently supplied span represents. */
     private long weight = 1;
 
     /**
@@ -59,14 +59,15 @@ final class MatchingSpanBatches {
         this.starts = starts;
         long rowLength =
                 sampling.rowLength(candidates.count(0, candidates.size()), axis.intervals());
-        // The same data give the same answer; other data another choice, or errors would add up.
+        // Seed from the data: equal data gives equal results, and other data another choice, so
+        // that sampling errors do not add up.
         this.sampler =
                 rowLength == 1
                         ? null
                         : new StratifiedRowSampler(rowLength, 31 * starts[0] + starts.length);
     }
 
-    /** Gives the spans, each with the number of those that it stands for. */
+    /** Supplies all spans, each with the number of spans that it represents. */
     void run() {
         if (sampler == null && evaluation.isExact()) {
             allSpans();
@@ -92,7 +93,7 @@ final class MatchingSpanBatches {
         }
     }
 
-    /** All candidates, where all are found and none is left out: a batch at a time. */
+    /** Supplies all candidates in batches, when all of them match and none is sampled out. */
     private void allSpans() {
         int count = candidates.list(0, batch.spans);
         while (count > 0) {
@@ -189,7 +190,7 @@ final class MatchingSpanBatches {
         }
         batch.spans[batch.count] = span;
         batch.weights[batch.count] = weight;
-        // As TimeAxis.interval, without its division.
+        // Equals TimeAxis.interval, but avoids its division.
         batch.intervals[batch.count++] = (int) step.divide(starts[span] - axis.originNanos() - 1);
     }
 

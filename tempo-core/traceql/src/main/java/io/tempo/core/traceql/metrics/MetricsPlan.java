@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** A checked metrics query, ready to run over any number of tables. Immutable; thread-safe. */
+/** A validated metrics query, ready to run on any number of tables. Immutable; thread-safe. */
 public final class MetricsPlan {
 
     /** A query of the expression without its post stages; equal ones are evaluated once. */
@@ -79,7 +79,9 @@ public final class MetricsPlan {
         return new MetricsPlan(query, request);
     }
 
-    /** How many the hints ask for; never more than the request allows. */
+    /**
+     * Returns the number of exemplars that the hints ask for, but at most what the request allows.
+     */
     private int exemplars(Hints hints) {
         if (request.instant() || !hints.findBoolean("exemplars").orElse(true)) {
             return 0;
@@ -88,17 +90,17 @@ public final class MetricsPlan {
         return (int) Math.min(wanted.orElse(Long.MAX_VALUE), request.maxExemplars());
     }
 
-    /** What was asked beside the query. */
+    /** Returns the request's parameters other than the query. */
     public MetricsRequest request() {
         return request;
     }
 
-    /** Only spans that start after this matter; unix nanoseconds. */
+    /** Returns the exclusive lower bound on the start of relevant spans, in Unix nanoseconds. */
     public long startNanos() {
         return request.axis().startNanos();
     }
 
-    /** Only spans that start at this time or before matter; unix nanoseconds. */
+    /** Returns the inclusive upper bound on the start of relevant spans, in Unix nanoseconds. */
     public long endNanos() {
         return request.axis().endNanos();
     }
@@ -192,7 +194,7 @@ public final class MetricsPlan {
         return units.stream().anyMatch(MetricsSubquery::extrapolated);
     }
 
-    /** What finds the spans of each function. */
+    /** Returns the filter plan that finds the spans of each function. */
     public List<QueryPlan> filters() {
         return units.stream().map(MetricsSubquery::plan).toList();
     }
@@ -286,9 +288,9 @@ public final class MetricsPlan {
     }
 
     /**
-     * What one table contributes.
+     * Evaluates the query on one table, and returns its partial result.
      *
-     * @param stats what was looked at is added to this
+     * @param stats receives the counts of the inspected data
      * @param cancelled asked now and then; once it says yes, evaluation ends with a {@link
      *     java.util.concurrent.CancellationException}
      * @throws SeriesLimitException if the table's series need more memory than is allowed
@@ -300,8 +302,8 @@ public final class MetricsPlan {
     }
 
     /**
-     * Likewise, without some traces; {@code growth} is told the heap bytes of the result before they
-     * are allocated.
+     * Evaluates the query on one table without some traces. {@code growth} receives the result's
+     * heap bytes before they are allocated.
      */
     public PartialSeries evaluate(
             TraceTable table,
@@ -330,7 +332,7 @@ public final class MetricsPlan {
     }
 
     /**
-     * What no table at all contributes; others can be added to it.
+     * Returns an empty partial result, to which others can be added.
      *
      * @throws SeriesLimitException if the intervals are too many for even one series
      */
@@ -338,7 +340,10 @@ public final class MetricsPlan {
         return empty(_ -> {});
     }
 
-    /** Likewise; {@code growth} is told their heap bytes before allocation, and may throw. */
+    /**
+     * Returns an empty partial result. {@code growth} receives its heap bytes before they are
+     * allocated, and may throw.
+     */
     public PartialSeries empty(LongConsumer growth) {
         return new PartialSeries(this, growth);
     }
@@ -352,7 +357,10 @@ public final class MetricsPlan {
         return finish(merged, _ -> {});
     }
 
-    /** Likewise; {@code notes} gets a message for each {@code +} and {@code -} that drops series. */
+    /**
+     * Turns a merged partial result into series. {@code notes} receives a message for each {@code
+     * +} and {@code -} that drops series.
+     */
     public List<Series> finish(PartialSeries merged, Consumer<String> notes) {
         return toSeries(PostStages.apply(beforePostStages(merged, notes), postStages()));
     }

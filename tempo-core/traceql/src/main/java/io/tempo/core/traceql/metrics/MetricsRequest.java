@@ -3,7 +3,7 @@ package io.tempo.core.traceql.metrics;
 import static java.util.Objects.requireNonNull;
 
 /**
- * What is asked of a metrics query beside its text.
+ * The parameters of a metrics query other than its text: the time axis and the limits.
  *
  * @param axis the intervals of the answer
  * @param instant whether one value for the whole time is asked for; the axis then has one interval
@@ -23,17 +23,17 @@ public record MetricsRequest(
         this(axis, instant, maxExemplars, maxBytes, 0, 0);
     }
 
-    /** The same for the first quarter of its groups. */
+    /** Returns a copy that covers only the first quarter of this request's groups. */
     public MetricsRequest withFewerGroups() {
         return new MetricsRequest(axis, instant, maxExemplars, maxBytes, groupHalvings + 2, 4 * groupSlice);
     }
 
-    /** How many slices of this size follow its own. */
+    /** Returns how many slices of this size follow this request's slice. */
     public int furtherSlices() {
         return (1 << groupHalvings) - 1 - groupSlice;
     }
 
-    /** The same for the next slice of groups. */
+    /** Returns a copy for the next slice of groups. */
     public MetricsRequest withNextSlice() {
         return new MetricsRequest(axis, instant, maxExemplars, maxBytes, groupHalvings, groupSlice + 1);
     }

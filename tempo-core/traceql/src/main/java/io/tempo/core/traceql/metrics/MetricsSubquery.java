@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A pipeline and its function: what is evaluated on tables of a query, whatever is then done to its
- * series. Immutable.
+ * One pipeline of a metrics query with its function. It is the part that is evaluated on tables,
+ * before any operations on the resulting series. Immutable.
  *
- * @param fields what the query reads of a span, for exemplars
+ * @param fields the span fields that the query reads, for exemplars
  * @param extrapolated whether spans count for those left out when they were recorded
- * @param exemplars how many there may be at most
+ * @param exemplars the maximum number of exemplars
  */
 record MetricsSubquery(
         QueryPlan plan,
@@ -109,7 +109,7 @@ record MetricsSubquery(
         return columns;
     }
 
-    /** As {@link MetricsPlan#canReuse}. */
+    /** Implements {@link MetricsPlan#canReuse} for this function. */
     boolean canReuse(TimeAxis other, Bounds starts) {
         // Adaptive sampling follows the number of intervals; compare() has its own encoding.
         return function instanceof MetricsFunction.OverTime
@@ -118,7 +118,7 @@ record MetricsSubquery(
                         .dividesLike(new ExemplarSlots(other, exemplars), starts);
     }
 
-    /** Nothing, to add to. */
+    /** Returns empty series, to which results can be added. */
     UnitSeries empty(SeriesMemory memory) {
         return switch (function) {
             case MetricsFunction.OverTime over -> new GroupedSeries(this, over, memory);

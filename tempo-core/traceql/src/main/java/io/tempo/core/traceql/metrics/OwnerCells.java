@@ -1,17 +1,17 @@
 package io.tempo.core.traceql.metrics;
 
 /**
- * Places of owners with several spans: those of owner {@code o} are at {@code start[o]} up to {@code
- * start[o + 1]}.
+ * The cells in which owners with several spans, such as resources, are counted. Those of owner
+ * {@code o} are at {@code start[o]} up to {@code start[o + 1]}.
  *
  * @param start one more than there are owners
  * @param cells as {@link ComparedSpans#cells}
- * @param weights how much each counts
+ * @param weights the weight of each entry
  */
 record OwnerCells(int[] start, int[] cells, double[] weights) implements SpanCellMapping {
 
     /**
-     * Brings spans in the order of their owners. Those of one owner in one cell have one place.
+     * Sorts spans by their owners, and merges the spans of one owner in one cell into one entry.
      *
      * @param cellCount more than each of {@link ComparedSpans#cells}
      * @param owners the owner of each span of the table

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * What some tables contribute to the answer of a metrics query: counts, extremes and sums by group
- * and interval. For one thread.
+ * The partial result of a metrics query on some tables: counts, extremes and sums by group and
+ * interval. Not thread-safe.
  */
 public final class PartialSeries {
 
@@ -58,7 +58,7 @@ public final class PartialSeries {
     }
 
     /**
-     * Takes back spans that were added before. Series without any spans are left out of the answer.
+     * Subtracts spans that were added before. Series without any spans are left out of the result.
      *
      * @throws UnsupportedOperationException unless the plan {@linkplain MetricsPlan#canSubtract can
      *     subtract}
@@ -79,7 +79,7 @@ public final class PartialSeries {
     /**
      * Begins to add spans that were counted earlier. Nothing else is added until that is finished.
      *
-     * @param aggregation its place in {@link MetricsPlan#aggregations}
+     * @param aggregation the function's index in {@link MetricsPlan#aggregations}
      * @param expectedCounts about how often {@link PreaggregatedInput#add} will be called
      */
     public PreaggregatedInput input(int aggregation, int expectedCounts) {
@@ -169,7 +169,7 @@ public final class PartialSeries {
     /**
      * Reads what {@link #toBytes} wrote.
      *
-     * @param plan of the same query and request
+     * @param plan the plan of the same query and request
      * @throws IllegalArgumentException if these are not such bytes, or not of this query
      * @throws SeriesLimitException if the series need more memory than is allowed
      */
@@ -178,7 +178,7 @@ public final class PartialSeries {
     }
 
     /**
-     * Likewise, of series that were computed for another axis.
+     * Decodes series that were computed for another time axis.
      *
      * @param axis one that the plan {@linkplain MetricsPlan#canReuse can reuse}
      */

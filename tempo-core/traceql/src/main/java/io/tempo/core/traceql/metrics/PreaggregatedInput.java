@@ -12,7 +12,7 @@ import java.util.function.IntUnaryOperator;
 /**
  * Adds spans that were counted earlier to the series of one {@link Aggregation}, with the result
  * that a scan of these spans gives. All methods throw {@link SeriesLimitException} if the series
- * need more memory than is allowed. For one thread.
+ * need more memory than is allowed. Not thread-safe.
  */
 public final class PreaggregatedInput {
 
@@ -54,7 +54,7 @@ public final class PreaggregatedInput {
      * Adds spans to a rate, count, histogram or quantile.
      *
      * @param nanos any duration that is in the same bucket as theirs
-     * @param weight of each span
+     * @param weight the weight of each span
      */
     public void add(int group, int interval, double nanos, long spans, double weight) {
         if (group < 0) {
@@ -79,7 +79,7 @@ public final class PreaggregatedInput {
     /**
      * Adds spans to a sum, average, minimum or maximum; all values are seconds.
      *
-     * @param lost what rounding has taken from the sum
+     * @param lost the rounding error of the sum
      */
     public void addTotals(
             int group,

@@ -24,7 +24,7 @@ final class QuantileSketch {
         return (long) Math.ceil(quantile * count * (1 - 1e-15));
     }
 
-    /** Walks over the buckets of a sketch. For one thread. */
+    /** Walks over the buckets of a sketch. Not thread-safe. */
     static final class Reader {
         private final byte[] bytes;
         private int position;
@@ -57,7 +57,7 @@ final class QuantileSketch {
         }
     }
 
-    /** Encodes one sketch after another. For one thread. */
+    /** Encodes one sketch after another. Not thread-safe. */
     static final class Writer {
         private byte[] bytes = new byte[256];
         private int size;

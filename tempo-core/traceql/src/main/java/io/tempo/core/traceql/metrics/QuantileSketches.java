@@ -32,7 +32,7 @@ final class QuantileSketches extends Accumulator {
     private final long maxBytes;
     private final QuantileSketch.Writer writer = new QuantileSketch.Writer();
 
-    /** By group, then by interval; null where there are no values. */
+    /** The sketches by group, then by interval; null where there are no values. */
     private byte[][] cells = {};
 
     private int groups;
@@ -40,7 +40,7 @@ final class QuantileSketches extends Accumulator {
     private long bytes;
     private long reservedBytes;
 
-    /** Null unless a table is being evaluated. */
+    /** Buffers values while a table is being evaluated; otherwise null. */
     private SketchBuffer buffer;
 
     /** Buckets of the last sketch that quantiles were taken from: keys and running totals. */
@@ -49,7 +49,7 @@ final class QuantileSketches extends Accumulator {
     private long[] ranks = {};
 
     /**
-     * No groups yet.
+     * Creates sketches without any group.
      *
      * @param maxBytes above this, the scale is lowered
      */

@@ -2,7 +2,7 @@ package io.tempo.core.traceql.metrics;
 
 import java.util.function.LongConsumer;
 
-/** Counts the heap bytes that the series of one partial result take. For one thread. */
+/** Counts the heap bytes that the series of one partial result take. Not thread-safe. */
 final class SeriesMemory {
 
     private final long maxBytes;
@@ -33,8 +33,8 @@ final class SeriesMemory {
     }
 
     /**
-     * What one function may take before it gives up detail. The other half is for labels and for
-     * the answer.
+     * Returns the memory that one function may use before it reduces its precision. The other half
+     * is for labels and for the response.
      */
     long share() {
         return maxBytes / 2 / units;
@@ -51,7 +51,7 @@ final class SeriesMemory {
     }
 
     /**
-     * Takes memory, before it is allocated.
+     * Reserves memory before it is allocated.
      *
      * @param series how many series there will be then, for the message
      * @throws SeriesLimitException if there is not so much
@@ -65,8 +65,8 @@ final class SeriesMemory {
     }
 
     /**
-     * Takes memory to grow an array, and returns its new length: {@code roomy} if that fits. Near
-     * the limit it still exceeds {@code needed}, or each further series would copy the array.
+     * Reserves memory to grow an array, and returns its new length: {@code roomy} if that fits.
+     * Near the limit it still exceeds {@code needed}, or each further series would copy the array.
      *
      * @throws SeriesLimitException as {@link #reserve}
      */
@@ -82,7 +82,7 @@ final class SeriesMemory {
         return (int) grown;
     }
 
-    /** Gives memory back. */
+    /** Releases reserved memory. */
     void release(long less) {
         bytes -= less;
     }

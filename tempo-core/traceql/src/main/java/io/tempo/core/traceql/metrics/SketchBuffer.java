@@ -5,17 +5,17 @@ import java.util.Arrays;
 /**
  * Collects values of spans and turns them into sketches, one for each cell (a group in an
  * interval). Values are sorted by cell, then by key, with two counting sorts: a few array accesses
- * per span. For one thread.
+ * per span. Not thread-safe.
  */
 final class SketchBuffer {
 
-    /** About a row group. An entry takes 20 bytes. */
+    /** The buffer's capacity, about one row group. An entry takes 20 bytes. */
     private static final int MAX_ENTRIES = 1 << 19;
 
-    /** An entry has the key in its high bits and the count in these. */
+    /** The low bits of an entry, which hold its count. The high bits hold its key. */
     private static final int COUNT_BITS = 44;
 
-    /** Takes the sketch of a cell. */
+    /** Receives the sketch of a cell. */
     interface Sink {
         void accept(int cell, byte[] sketch);
     }

@@ -27,7 +27,8 @@ public final class SlicedSeries {
     private List<PointSeries> kept = List.of();
 
     /**
-     * Has no series yet. The plan must {@linkplain MetricsPlan#canHaveFewerGroups allow} slices.
+     * Creates a collector without series. The plan must {@linkplain MetricsPlan#canHaveFewerGroups
+     * allow} slices.
      */
     public SlicedSeries(MetricsPlan plan) {
         this.plan = plan;

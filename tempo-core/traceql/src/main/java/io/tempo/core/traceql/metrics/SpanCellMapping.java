@@ -6,9 +6,9 @@ sealed interface SpanCellMapping permits OwnerCells, SpanCells {
     /**
      * Lists those of the rows {@code [from, to)} whose owners have spans that count.
      *
-     * @param owners by row
-     * @param rows where they go
-     * @return how many they are
+     * @param owners the owner of each row
+     * @param rows receives the listed rows
+     * @return the number of listed rows
      */
     int listCounting(int[] owners, int from, int to, int[] rows);
 
@@ -18,7 +18,7 @@ sealed interface SpanCellMapping permits OwnerCells, SpanCells {
     /**
      * Adds the spans of owners of some values to the cells of each value's key.
      *
-     * @param owners by row
+     * @param owners the owner of each row
      * @param rows which of them
      * @param keys one for each of {@code rows}
      * @param count how many {@code rows} there are

@@ -3,7 +3,7 @@ package io.tempo.core.traceql.metrics;
 import java.util.Arrays;
 
 /**
- * The places of spans themselves, each of which counts in at most one cell.
+ * The cell mapping for span attributes, where each span counts in at most one cell.
  *
  * @param cells as {@link ComparedSpans#cells}; -1 for spans that do not count
  * @param weights null if all weights are one

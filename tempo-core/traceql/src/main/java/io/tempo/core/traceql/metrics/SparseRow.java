@@ -6,8 +6,8 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 
 /**
- * The filled cells of a row of numbers, and their encoding between processes. Used again for row
- * after row, by one thread.
+ * The non-empty cells of a row of numbers, and their encoding between processes. One thread reuses
+ * it for row after row.
  */
 final class SparseRow {
 
@@ -24,7 +24,7 @@ final class SparseRow {
     /** Integers up to this are exact in a double. */
     private static final double MAX_INTEGER = 1L << 53;
 
-    /** Which cells are filled, ascending. */
+    /** The indexes of the filled cells, ascending. */
     final int[] cells;
 
     final double[] values;

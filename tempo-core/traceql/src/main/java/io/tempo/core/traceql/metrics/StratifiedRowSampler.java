@@ -3,7 +3,7 @@ package io.tempo.core.traceql.metrics;
 /**
  * Divides items into rows of a fixed length and keeps one random item of each row. That item
  * represents its whole row, also in a short last row, so the total is exact and the estimate of
- * each part is unbiased. Costs a random number per item. For one thread.
+ * each part is unbiased. Costs a random number per item. Not thread-safe.
  *
  * <p>Source: W. G. Cochran, Sampling Techniques, 1977, chapter 5 (stratified random sampling).
  */

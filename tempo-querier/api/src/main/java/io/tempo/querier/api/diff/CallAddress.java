@@ -10,19 +10,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a client or producer span calls, in the parts by which {@link TraceDiff} pairs spans. Each
- * is "" if the span does not name it.
+ * The target of a client or producer span, split into the parts by which {@link TraceDiff} pairs
+ * spans. Each is "" if the span does not name it.
  *
  * @param host the same for all IP addresses, since a service may have many
  * @param port of a database with its host, which may be any of its replicas or shards
- * @param path of a URL, or the destination of a message
+ * @param path the path of a URL, or the destination of a message
  */
 record CallAddress(String host, String port, String path) {
 
     private static final CallAddress NONE = new CallAddress("", "", "");
     private static final Pattern IP_ADDRESS = Pattern.compile("^[\\d.]+$|:");
 
-    /** A segment of a path with a digit, unless it is a version. The web UI has the same rule. */
+    /**
+     * Matches a path segment with a digit, unless it is a version. The web UI has the same rule.
+     */
     private static final Pattern ID =
             Pattern.compile("(?<![^/])(?!v\\d++(?![^/]))[^/\\d]*+\\d[^/]*+");
 

@@ -23,7 +23,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The spans of a trace under their parents, in order of time.
+ * Arranges the spans of a trace as a tree, with siblings in order of time, for comparing two
+ * traces.
  *
  * @param nodes all spans, by start
  * @param roots spans without a parent here, by start
@@ -41,7 +42,7 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
     /** Longest path of a parent that its children's begin with. */
     private static final int MAX_PATH = 1_000;
 
-    /** A span in its place. */
+    /** A span with its position in the tree. */
     static final class Node {
 
         /** The number of different {@linkplain #key keys}. */
@@ -78,17 +79,17 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
             return children;
         }
 
-        /** In hexadecimal digits. */
+        /** Returns the span ID in hex. */
         String id() {
             return HexFormat.of().formatHex(span.getSpanId().toByteArray());
         }
 
-        /** Null for a root. */
+        /** Returns the parent; null for a root. */
         Node parent() {
             return parent;
         }
 
-        /** What spans are matched by among their siblings in a round, from 0 on. */
+        /** Returns the key by which siblings are paired in a round of matching, counted from 0. */
         List<Object> key(int round) {
             CallAddress target = CallAddress.of(span);
             return switch (round) {
@@ -124,7 +125,8 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
         }
 
         /**
-         * From the root: {@code /service:name}, of several siblings alike {@code /service:name[1]}.
+         * Returns the path from the root: {@code /service:name}, or {@code /service:name[1]} among
+         * equal siblings.
          */
         String path() {
             return path;
@@ -140,7 +142,7 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
         }
     }
 
-    /** What makes two spans the same operation: the name, or the statement of a query. */
+    /** Identifies an operation, by its span name or by the statement of a database query. */
     private record Signature(String service, String operation, int kind) {}
 
     static DiffSpanTree of(List<ResourceSpans> trace) {
@@ -188,7 +190,7 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
                 int number =
                         seen.merge(List.of(node.service, node.span.getName()), 1, Integer::sum) - 1;
                 String above = node.parent == null ? "" : node.parent.path;
-                // Of a very deep trace, paths would take the square of its depth.
+                // Truncate the paths, or those of a very deep trace would take quadratic space.
                 String start =
                         above.length() <= MAX_PATH
                                 ? above

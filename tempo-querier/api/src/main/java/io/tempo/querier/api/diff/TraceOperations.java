@@ -44,7 +44,10 @@ public final class TraceOperations {
     private static final int MIN_REPEATS = 10;
     private static final int MAX_REPEATED_CALLS = 3;
 
-    /** Of the trace's duration: less time, or a smaller change of time, is not reported. */
+    /**
+     * The smallest share of the trace's duration that a time, or a change of time, needs to be
+     * reported.
+     */
     private static final double MIN_SHARE = 0.1;
 
     private final List<NamedSpan> spans = new ArrayList<>();
@@ -53,7 +56,7 @@ public final class TraceOperations {
     private record Operation(String service, String name) {}
 
     /**
-     * A span with what the server concludes about it.
+     * A span with the service, operation and outcome that the server derives for it.
      *
      * @param failed whether its status is error or its outcome is a failure
      * @param isCall whether it is a client span, or has no children
@@ -67,7 +70,7 @@ public final class TraceOperations {
             boolean isCall,
             boolean hasStatement) {
 
-        /** In hexadecimal digits. */
+        /** Returns the span ID in hex. */
         public String id() {
             return HexFormat.of().formatHex(span.getSpanId().toByteArray());
         }
@@ -201,7 +204,7 @@ public final class TraceOperations {
                 .orElse(0);
     }
 
-    /** From the first start to the last end. */
+    /** Returns the time from the first span's start to the last span's end. */
     public long durationNanos() {
         long end = spans.stream().mapToLong(one -> one.span().getEndTimeUnixNano()).max().orElse(0);
         return Math.max(0, end - startNanos());

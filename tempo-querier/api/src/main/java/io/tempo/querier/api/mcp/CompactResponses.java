@@ -126,7 +126,7 @@ public final class CompactResponses {
         };
     }
 
-    /** From OTLP's list of keys and typed values. */
+    /** Converts OTLP's list of keys and typed values to a plain JSON object. */
     private static ObjectNode attributes(JsonNode list) {
         ObjectNode attributes = JSON.objectNode();
         for (JsonNode one : list) {
@@ -137,7 +137,7 @@ public final class CompactResponses {
         return attributes;
     }
 
-    /** Whole numbers may be exact counts, and keep their digits. */
+    /** Rounds a fraction. Whole numbers may be exact counts, and keep their digits. */
     private static JsonNode rounded(JsonNode number) {
         double value = number.asDouble();
         if (!Double.isFinite(value)) {
@@ -156,7 +156,7 @@ public final class CompactResponses {
                 || (value.isIntegralNumber() && value.asLong() == 0);
     }
 
-    /** Gives the times once, and each series a value or null for each of them. */
+    /** Lists the timestamps once, and gives each series a value or null for each of them. */
     private static void alignSamples(JsonNode series, ObjectNode shortened) {
         SortedSet<Long> times = new TreeSet<>();
         for (JsonNode one : series) {

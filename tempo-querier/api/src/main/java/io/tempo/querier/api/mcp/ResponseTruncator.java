@@ -26,10 +26,12 @@ public final class ResponseTruncator {
     /** Leaves room for the notice and the JSON-RPC envelope within 50 kB. */
     public static final int MAX_BYTES = 47_000;
 
-    /** So few entries of a list are all kept, and share its room as fields do. */
+    /**
+     * A list with at most this many entries keeps them all, and they share its space as fields do.
+     */
     private static final int FEW = 6;
 
-    /** With less room for each, parts are left out instead of shortened. */
+    /** The minimum space for each part. With less, parts are omitted instead of shortened. */
     private static final int MIN_SHARE = 200;
 
     private static final int MAX_NOTICES = 8;
@@ -40,7 +42,7 @@ public final class ResponseTruncator {
 
     private static final String EVENTS = "events";
 
-    /** By the name of the field and the unit. */
+    /** How much was omitted, by field name and unit. */
     private final Map<String, Long> omitted = new LinkedHashMap<>();
 
     private ResponseTruncator() {}
@@ -48,7 +50,7 @@ public final class ResponseTruncator {
     /**
      * Shortens an answer in place if it is too large.
      *
-     * @param advice how to ask for what is left out
+     * @param advice tells the client how to request the omitted data
      */
     public static ObjectNode apply(ObjectNode answer, int maxBytes, String advice) {
         ResponseTruncator limit = new ResponseTruncator();

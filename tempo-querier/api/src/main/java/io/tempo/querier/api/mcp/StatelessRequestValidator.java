@@ -90,7 +90,9 @@ final class StatelessRequestValidator {
         }
     }
 
-    /** This revision has no code of its own for an unknown resource. */
+    /**
+     * Changes the error code of an unknown resource, for which this revision has no separate code.
+     */
     static RpcException recoded(RpcException error) {
         return error.code() == RpcException.UNKNOWN_RESOURCE
                 ? RpcException.invalidParams(error.getMessage())

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What decides whether a trace may be pinned.
+ * The limits and redactions that decide whether a trace may be pinned.
  *
  * @param limits the current ones of a tenant
  */

@@ -31,8 +31,8 @@ import java.util.function.BiFunction;
 
 /**
  * Pins traces. Processes share no lock, so a pin is written first, then checked against the
- * redactions and the limits once more, and only then committed. Whoever submits a redaction or
- * writes a pin after that check finds this pin in the store. Thread-safe.
+ * redactions and the limits once more, and only then committed. A process that submits a redaction
+ * or writes a pin after that check finds this pin in the store. Thread-safe.
  */
 public final class TracePinner {
 

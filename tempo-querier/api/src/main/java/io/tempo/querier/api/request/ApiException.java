@@ -25,7 +25,7 @@ public final class ApiException extends Exception {
     }
 
     /**
-     * A parameter has a wrong value.
+     * Creates the error for a parameter with an invalid value.
      *
      * @param cause has the message; if its own cause is a {@link
      *     io.tempo.core.traceql.TraceQlException}, clients can learn where the query is wrong

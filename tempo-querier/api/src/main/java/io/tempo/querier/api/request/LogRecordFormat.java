@@ -24,10 +24,10 @@ import java.util.stream.Collectors;
  * {@code log_records}.
  */
 public enum LogRecordFormat {
-    /** As events of their spans. */
+    /** Log records are returned as events of their spans. */
     EVENTS,
 
-    /** As the child spans in which they are stored. */
+    /** Log records are returned as the child spans in which they are stored. */
     SPANS;
 
     private static final String PARAMETER = "log_records";

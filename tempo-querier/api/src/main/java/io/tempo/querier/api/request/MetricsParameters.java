@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What {@code /api/metrics/query_range} and {@code /api/metrics/query} are asked.
+ * The parsed parameters of {@code /api/metrics/query_range} and {@code /api/metrics/query}.
  *
  * @param query TraceQL, not parsed yet
  * @param axis the intervals of the answer; one for an instant query
@@ -39,7 +39,10 @@ public record MetricsParameters(
 
     private static final long SECOND = 1_000_000_000L;
 
-    /** So that times and steps can be added without overflow: in the year 2116. */
+    /**
+     * The latest accepted time, in the year 2116, so that times and steps can be added without
+     * overflow.
+     */
     private static final long MAX_TIME = Long.MAX_VALUE / 2;
 
     private static final long MAX_STEP = 10L * 366 * 86_400 * SECOND;
@@ -146,9 +149,9 @@ public record MetricsParameters(
     }
 
     /**
-     * What the engine is asked.
+     * Converts the parameters to the engine's request.
      *
-     * @param maxBytes that the series of one partial result may take
+     * @param maxBytes the memory that the series of one partial result may take
      */
     public MetricsRequest request(long maxBytes) {
         return new MetricsRequest(axis, instant, maxExemplars, maxBytes);
@@ -196,7 +199,10 @@ public record MetricsParameters(
                 step -> step > 0 && step <= MAX_STEP);
     }
 
-    /** What cannot be read means as many as there may be, as clients of the reference expect. */
+    /**
+     * Parses the number of exemplars. An invalid value means the maximum, as Tempo's clients
+     * expect.
+     */
     private static long exemplars(Parameters parameters) {
         String text = parameters.text("exemplars").orElse("0");
         return text.length() <= 9 && isDecimal(text) && !text.contains(".")

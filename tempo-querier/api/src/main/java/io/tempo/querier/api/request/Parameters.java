@@ -13,19 +13,19 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The parameters of a request's URL, typed. A parameter that is there but empty is not there; of
- * several, the first counts.
+ * Typed access to the parameters of a request's URL. An empty parameter counts as absent; of
+ * repeated ones, the first counts.
  */
 public record Parameters(QueryParams params) {
 
     public static final Parameters NONE = new Parameters(QueryParams.of());
 
-    /** These, with one set to the text of a value; null or "" takes it away. */
+    /** Returns a copy with one parameter set to the text of a value; null or "" removes it. */
     public Parameters with(String name, Object value) {
         return new Parameters(params.toBuilder().set(name, Objects.toString(value, "")).build());
     }
 
-    /** Only those of the time range. */
+    /** Returns only the parameters of the time range. */
     public Parameters timeRange() {
         return NONE.with("since", params.get("since"))
                 .with("start", params.get("start"))
@@ -38,7 +38,7 @@ public record Parameters(QueryParams params) {
     }
 
     /**
-     * A value that has a syntax and a range.
+     * Parses a parameter and checks its range.
      *
      * @param expected describes both, for the error
      * @param parser throws if a text is malformed
@@ -117,7 +117,7 @@ public record Parameters(QueryParams params) {
                 "invalid " + name + ": " + expected + ", got " + quoted(got));
     }
 
-    /** A value from outside as part of a message: no longer than a line. */
+    /** Quotes a client's value for an error message, truncated to one line. */
     public static String quoted(String value) {
         return '"' + shown(value) + '"';
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The time that a search looks at, in unix seconds, both ends included whole.
+ * The time range of a search, in Unix seconds; both end seconds are included completely.
  *
  * @param startSeconds first second
  * @param endSeconds last second
@@ -23,7 +23,7 @@ public record TimeWindow(long startSeconds, long endSeconds) {
     /** Grafana asks for its menus without a range, and they should list quiet services too. */
     private static final Duration TAGS = Duration.ofDays(1);
 
-    /** All that there is. */
+    /** The window that covers all time. */
     static final TimeWindow ALL = new TimeWindow(0, MAX_SECONDS);
 
     /** Whether a request says which time it means. */
@@ -70,7 +70,10 @@ public record TimeWindow(long startSeconds, long endSeconds) {
         return start <= latest ? new TimeWindow(start, latest) : recent;
     }
 
-    /** As {@link #parse}; without a range, the last day, as far as a search may cover it. */
+    /**
+     * Parses the window of a tag query like {@link #parse}. Without a range it is the last day, as
+     * far as a search may cover it.
+     */
     public static TimeWindow ofTags(
             Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
             throws ApiException {
@@ -88,7 +91,7 @@ public record TimeWindow(long startSeconds, long endSeconds) {
         return maxDuration.isZero() ? config.search().maxDuration() : maxDuration;
     }
 
-    /** A window, unless it is too long. */
+    /** Creates a window, and fails if it is too long. */
     static TimeWindow checked(
             long start, long end, QueryFrontendConfig config, Duration maxDuration)
             throws ApiException {
@@ -107,12 +110,12 @@ public record TimeWindow(long startSeconds, long endSeconds) {
         return new TimeWindow(Math.max(0, start), end);
     }
 
-    /** First nanosecond. */
+    /** Returns the window's first nanosecond. */
     public long startNanos() {
         return startSeconds * 1_000_000_000L;
     }
 
-    /** Last nanosecond. */
+    /** Returns the window's last nanosecond. */
     public long endNanos() {
         return endSeconds * 1_000_000_000L + 999_999_999L;
     }

@@ -26,7 +26,7 @@ public final class ChunkedResponseWriter {
     }
 
     /**
-     * The answer.
+     * Returns a response whose body a callback writes.
      *
      * @param content writes it, in a thread of its own; a {@link CompletionException} aborts the
      *     response quietly

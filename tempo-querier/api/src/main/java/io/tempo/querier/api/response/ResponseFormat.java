@@ -12,7 +12,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 
 import io.tempo.querier.api.request.ApiException;
 
-/** The forms that an answer can have. */
+/** The encodings in which the query API can respond. */
 public enum ResponseFormat {
     JSON(MediaType.create("application", "json")),
     PROTOBUF(MediaType.create("application", "protobuf"));
@@ -23,7 +23,10 @@ public enum ResponseFormat {
         this.type = type;
     }
 
-    /** What a request asks for: protobuf if its Accept names it anywhere, else JSON. */
+    /**
+     * Returns the format that a request asks for: protobuf if its Accept header names it anywhere,
+     * else JSON.
+     */
     public static ResponseFormat of(RequestHeaders headers) {
         return headers.get(HttpHeaderNames.ACCEPT, "").contains("application/protobuf")
                 ? PROTOBUF
@@ -41,7 +44,7 @@ public enum ResponseFormat {
         return JSON.response(HttpData.ofUtf8(body.toString()));
     }
 
-    /** An answer in JSON with one more field, whose value is JSON, too. */
+    /** Returns a JSON response with one extra field, whose value is already JSON. */
     public HttpResponse response(Message message, String field, String value)
             throws ApiException {
         if (this != JSON) {

@@ -35,7 +35,7 @@ public final class TraceResponseWriter {
         V2
     }
 
-    /** In the message of version 2, this precedes each piece of data that could not be read. */
+    /** In the v2 API's message, this precedes each piece of data that could not be read. */
     public static final String UNREADABLE = "The trace may be incomplete: ";
 
     private static final String FILTERED =
@@ -78,7 +78,7 @@ public final class TraceResponseWriter {
         }
     }
 
-    /** Ends the body. Version 1 has no place for what the trace lacks. */
+    /** Ends the body. The v1 API has no field for warnings. */
     public void finish(Caveats caveats, boolean isFiltered) {
         TraceByIDResponse rest = withoutTrace(caveats, isFiltered, marks).build();
         if (format == ResponseFormat.JSON) {
@@ -110,7 +110,7 @@ public final class TraceResponseWriter {
                 .setMessage(String.join("; ", messages));
     }
 
-    /** What a trace lacks, in the words of version 2. */
+    /** Returns a trace's warnings as the v2 API words them. */
     public static List<String> messages(Caveats caveats) {
         List<String> messages = new ArrayList<>(caveats.limited());
         caveats.partial().forEach(unreadable -> messages.add(UNREADABLE + unreadable));

@@ -32,7 +32,7 @@ final class ColonFilters {
                             + QUOTED
                             + ")|(?i:or|and)(?!\\S)|[&|)]++(?!\\S)|(?<word>\\S++)");
 
-    /** A host may have the name of an attribute, as in {@code db:5432}. */
+    /** Matches a host and port. A host may have the name of an attribute, as in {@code db:5432}. */
     private static final Pattern HOST_AND_PORT =
             Pattern.compile("(?!duration:)[a-z-]++:(80|443|\\d{4,5})([/,.:].*)?");
 

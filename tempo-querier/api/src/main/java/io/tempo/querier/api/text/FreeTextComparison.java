@@ -48,7 +48,7 @@ record FreeTextComparison(String key, String operator, String value) {
                     NUMBER + "(e\\d++)?|(\\d[\\d.]*+(ns|us|µs|ms|[smhdwy]))++|true|false|nil");
     private static final Pattern QUOTED = Pattern.compile(STRING);
 
-    /** Of a match whose groups 1 to 3 are key, operator and value. */
+    /** Creates a comparison from a match whose groups 1 to 3 are key, operator and value. */
     static FreeTextComparison of(MatchResult match) {
         String operator = match.group(2).equals("==") ? "=" : match.group(2);
         return new FreeTextComparison(match.group(1), operator, match.group(3));
@@ -64,7 +64,7 @@ record FreeTextComparison(String key, String operator, String value) {
     }
 
     /**
-     * For a comparison that names an operation or errors as not wanted, the one that finds them;
+     * If this comparison excludes an operation or errors, returns the comparison that finds them;
      * otherwise empty. Other comparisons test each span: a request that failed may also have made a
      * call with the status 200.
      */
@@ -135,8 +135,8 @@ record FreeTextComparison(String key, String operator, String value) {
     }
 
     /**
-     * Without quotes, a star stands for any text, and a number or boolean also for its text, in
-     * ranges too.
+     * Builds the TraceQL comparison. In an unquoted value, a star matches any text, and a number or
+     * boolean also matches its string form, including in ranges.
      */
     private String comparison(String fieldText, Field field) {
         String literal = literal(field);

@@ -202,7 +202,10 @@ public record FreeTextTranslator(String query, List<String> notes) {
         return String.join(" ", words);
     }
 
-    /** It stays a condition, so that {@link QuerySuggester} can propose the known key. */
+    /**
+     * Handles a comparison with a misspelled key. It stays a condition, so that {@link
+     * QuerySuggester} can propose the known key.
+     */
     private static Optional<String> misspelled(
             FreeTextComparison comparison, KnownAttributes known) {
         return known.similarTo(comparison.key()).isEmpty()

@@ -48,7 +48,7 @@ public final class KnownAttributes {
 
     private final Map<String, Set<Scope>> scopesByKey = new TreeMap<>();
 
-    /** Takes the keys of each scope. */
+    /** Creates the set from the keys of each scope. */
     public KnownAttributes(Map<Scope, ? extends Collection<String>> keys) {
         keys.forEach((scope, names) -> {
             for (String name : names) {

@@ -58,8 +58,8 @@ record Negations(List<String> conditions, String rest) {
     private static final Pattern OR = Pattern.compile("(?i)or|\\|\\|");
 
     /**
-     * Takes the negations out of a text. One with OR outside of parentheses has none, since TraceQL
-     * then tests each span. Nor has one with the punctuation of a pasted message.
+     * Extracts the negations from a text. A text with OR outside parentheses has none, since
+     * TraceQL then tests each span. Neither has a text with the punctuation of a pasted message.
      *
      * @param conditionOf the condition for the text of a term without its sign
      */

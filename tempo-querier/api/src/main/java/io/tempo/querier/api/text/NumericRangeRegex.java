@@ -16,7 +16,7 @@ final class NumericRangeRegex {
     private NumericRangeRegex() {}
 
     /**
-     * For the texts that compare with a limit as an operator says.
+     * Returns a regular expression for the decimal numbers that satisfy a comparison with a limit.
      *
      * @param operator one of {@code < <= > >=}
      * @param limit digits, with or without a sign and a fraction

@@ -45,7 +45,7 @@ public final class QuerySuggester {
     }
 
     /**
-     * Another query.
+     * A suggested query.
      *
      * @param leftOut the condition or word, for {@link Kind#WITHOUT}; otherwise ""
      */
@@ -241,7 +241,7 @@ public final class QuerySuggester {
         String value =
                 literal.value() instanceof Static.StringValue(String text) ? text : literal.text();
         if (field instanceof Attribute attribute && !known.has(attribute)) {
-            // It may be a parameter in a URL.
+            // The condition may really be a parameter in a URL.
             return operator == Operator.EQUAL
                     ? Optional.of(QueryFormatter.words(attribute.name() + "=" + value))
                     : Optional.empty();

@@ -30,10 +30,10 @@ public record TraceIdText(String digits, boolean isCertain) {
 
     private static final String AFTER_LABEL = "[\"'\\\\\\s]{0,4}[=:\\s][\"'\\\\\\s]{0,4}(?:0x)?";
 
-    /** No id in hexadecimal digits has such a length. */
+    /** Matches a decimal ID, by a length that no hexadecimal ID has. */
     private static final Pattern DECIMAL = Pattern.compile("\\d{17,20}");
 
-    /** Each costs a lookup. */
+    /** The most IDs taken from one text, since each costs a lookup. */
     private static final int MAX_IDS = 5;
 
     /** The groups of a match, joined, are the id. */
@@ -81,7 +81,10 @@ public record TraceIdText(String digits, boolean isCertain) {
                     // bits.
                     new Form(START + "(#{16})[-,:/ ]#{16}" + END, false));
 
-    /** In a log line, an id may be the value of any key. In a search, that is a condition. */
+    /**
+     * The form of an ID in a log line, where it may be the value of any key. In a search, that
+     * would be a condition.
+     */
     private static final Form IN_LOG_LINE = new Form(START + "(#{32})" + END, false);
 
     private static final Pattern LOG_LINE =

@@ -146,9 +146,9 @@ final class TenantAlerts {
                                     || poll.isComplete()
                                     || fault.kind() != IncidentKind.FEWER_CALLS;
                     case RECOVERED -> poll.isComplete();
-                    // These begin no alert, but one may have fired before a restart that
+                    // These start no alert, but one may have fired before a restart that
                     // Alertmanager did not list. Old slowdowns are rated in long steps, too roughly
-                    // to page for them anew.
+                    // to page for them again.
                     case WITHOUT_TRAFFIC ->
                             isKnown || (isFirst && fault.severity() == Severity.CRITICAL);
                     case BASELINE -> isKnown || isFirst;

@@ -126,7 +126,7 @@ public final class ChangeAnalyzer {
         return isUneven ? ReadBudget.COMPARED_SAMPLE.forced() : ReadBudget.COMPARED_SAMPLE;
     }
 
-    /** As the other {@code between}, with another limit on the blocks that each side reads. */
+    /** Compares two sets of traces, with a custom limit on the blocks that each side reads. */
     public static ChangeAnalyzer between(
             DiagnosisSession session,
             DiagnosisFilter current,

@@ -6,7 +6,7 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import java.util.List;
 
 /**
- * What differs between the current traces and a baseline, as {@code /api/changes} returns it.
+ * The differences between the current traces and a baseline, as {@code /api/changes} returns them.
  * Durations are in milliseconds, and shares are from 0 to 1.
  *
  * @param findings the most important first; empty if nothing changed

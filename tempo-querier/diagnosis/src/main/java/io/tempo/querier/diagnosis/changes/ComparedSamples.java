@@ -28,7 +28,7 @@ record ComparedSamples(
         SampledRequests before,
         CallCountComparison counts,
         ComparedErrors errors) {
-    /** What must be counted for both the current traces and the baseline. */
+    /** The kinds of counts that both the current traces and the baseline need. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
 
     /** Draws a sample of the current traces and one of the baseline traces. */

@@ -62,7 +62,10 @@ final class DurationChange {
     /** A process that has just started is slower by less than this, after its first request. */
     static final double WARM_UP_MILLIS = 100;
 
-    /** The same for a call to a database or another host, which runs little of its own code. */
+    /**
+     * The warm-up allowance for a call to a database or another host, which runs little of its own
+     * code.
+     */
     private static final double CALL_WARM_UP_MILLIS = 30;
 
     private final OperationNodes nodes;

@@ -102,7 +102,7 @@ final class AnomalyDetector {
 
     private final List<Anomaly> found = new ArrayList<>();
 
-    /** By the route of their subject. */
+    /** The outages, by the route of their subject. */
     private final ListMultimap<String, ErrorAnomaly> outages = ArrayListMultimap.create();
 
     private AnomalyDetector(SeriesSet series) {
@@ -443,8 +443,8 @@ final class AnomalyDetector {
                     times.between(start, usual.end())
                             .minus(times.between(start, usual.end(), limit.getValue()));
             TimeSeries requests = series.requestsTo(limit.getKey());
-            // What the slow requests would have taken at their route's usual speed. This gives the
-            // 5 ms in a figure such as "5 ms → 104 ms".
+            // Compute how long the slow requests would have taken at their route's normal speed.
+            // This gives the 5 ms in a figure such as "5 ms → 104 ms".
             RequestSums expected =
                     new RequestSums(
                             slow.requests(),

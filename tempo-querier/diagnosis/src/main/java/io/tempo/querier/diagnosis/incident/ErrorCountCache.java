@@ -25,7 +25,7 @@ final class ErrorCountCache {
         return wanted;
     }
 
-    /** As {@link ErrorReportBuilder#of}. */
+    /** Returns the result of {@link ErrorReportBuilder#of}, from the cache if possible. */
     ErrorReportBuilder groupsOf(FilteredTraces wanted) throws InterruptedException {
         if (!wanted.equals(traces)) {
             groups = ErrorReportBuilder.of(wanted);

@@ -57,7 +57,7 @@ final class ErrorRates {
         return isUsual(anomaly.subject().service(), error, anomaly);
     }
 
-    /** As {@link #isUsual(String, Anomaly)}, for an error of any service. */
+    /** Works like {@link #isUsual(String, Anomaly)}, for an error of any service. */
     boolean isUsual(String service, String error, Anomaly anomaly) {
         return isUsual(service, of(service, error), anomaly);
     }
@@ -89,7 +89,7 @@ final class ErrorRates {
                 .filter(count -> count > 0);
     }
 
-    /** As {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */
+    /** Works like {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */
     boolean failsAsUsual(String operation, Anomaly anomaly) {
         return isUsual(
                 anomaly.subject().service(), series.sum(keysIn(operation, anomaly)), anomaly);

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What an alert needs to know about the latest state of a fault.
+ * The latest state of a fault, as far as an alert needs it.
  *
  * @param id the ID of the incident
  * @param namespace see {@link AffectedNamespace}; "" if the namespace is unknown, or if the search
@@ -37,10 +37,10 @@ public record FaultState(
     /** How far a fault has come, in the order of the attention that it needs. */
     public enum Phase {
         ONGOING,
-        /** It no longer shows, but only because its routes have no requests. */
+        /** The fault no longer shows, but only because its routes have no requests. */
         WITHOUT_TRAFFIC,
         RECOVERED,
-        /** It has lasted for a day. */
+        /** The fault has lasted for a day, and so has become the baseline. */
         BASELINE
     }
 

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import java.util.Locale;
 
-/** What went wrong in an incident. */
+/** The kinds of incident, by their symptom. */
 public enum IncidentKind {
     /** More requests have an error than in the hour before. */
     ERRORS,

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** How urgently an incident needs attention. The constants are in order of increasing urgency. */
 public enum Severity {
-    /** It is brief, affects few requests, or is no worse than the day before. */
+    /** The incident is brief, affects few requests, or is no worse than the day before. */
     MINOR,
     /** A sustained slowdown or silence, or most requests are refused. */
     WARNING,

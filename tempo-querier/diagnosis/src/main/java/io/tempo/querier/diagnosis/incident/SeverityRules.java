@@ -30,7 +30,7 @@ import java.util.OptionalInt;
  */
 final class SeverityRules {
 
-    /** What an incident must be clearly worse than. */
+    /** The reference level that an incident must clearly exceed. */
     private enum Reference {
         DAY_BEFORE,
         /** Keeps an unrelated incident of the day before from hiding a long one. */
@@ -39,7 +39,7 @@ final class SeverityRules {
     }
 
     /**
-     * One way to become severe.
+     * One set of thresholds by which an incident becomes severe.
      *
      * @param seconds how long the anomaly must have lasted
      * @param requests how many stored requests it must have affected

@@ -138,7 +138,7 @@ public final class DiagnosisSession {
         return readerOf(plan(decision));
     }
 
-    /** As {@link #read}, without reporting the plan to {@code explain}. */
+    /** Works like {@link #read}, but does not report the plan to {@code explain}. */
     FactReader readerOf(FactPlan plan) {
         FactReader reader = new FactReader(this, plan);
         boolean isReusable =

@@ -144,7 +144,7 @@ public final class FactReader {
     }
 
     /**
-     * As {@link #join}, for some of the split traces. A group without any needs no job.
+     * Works like {@link #join}, for some of the split traces. A group without any needs no job.
      *
      * @param wantedOrphans gives the wanted orphans of a group
      * @param queries gives the query of a group from all its orphans and the wanted ones

@@ -33,7 +33,9 @@ final class SplitCallEstimate {
      */
     record Result(CallCounts calls, boolean isDoubtful) {}
 
-    /** What the span of a caller tells about a call, whether or not it is answered. */
+    /**
+     * The caller's side of a call, as its span describes it, whether or not the call is answered.
+     */
     private record CallerEnd(String caller, String address, String rpcService) {
         static CallerEnd of(Group group) {
             CallTarget target = CallTarget.parse(group.call().target());

@@ -96,7 +96,10 @@ final class DayFileSums {
         return planned;
     }
 
-    /** Not only the largest file of each block: its sums are useless once a member has expired. */
+    /**
+     * Returns all day files of some blocks, not only the largest: a file's sums are useless once
+     * one of its blocks has expired.
+     */
     private List<Overlapping> dayFilesOf(Set<UUID> wanted) {
         List<IndexEntry> files =
                 indexes.catalog(tenant).dayFiles().stream()

@@ -65,7 +65,7 @@ public final class FactJobs {
         ask(_ -> query, scopes, answers);
     }
 
-    /** As the other {@code ask}, with a query that depends on the source. */
+    /** Runs a query on facts that depends on the source, with one job for each source. */
     public void ask(
             Function<SourceSlice, FactQuery> queries,
             List<SourceSlice> scopes,

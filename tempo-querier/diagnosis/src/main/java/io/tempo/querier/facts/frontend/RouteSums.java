@@ -50,7 +50,9 @@ final class RouteSums implements ResultMerger {
     private record Period(TenantId tenant, long number, int compactionLevel) {}
 
     private static final class Batch {
-        /** Those of the cached sum come first, so the new sum replaces it. */
+        /**
+         * The batch's blocks. The blocks of the cached sum come first, so the new sum replaces it.
+         */
         final List<BlockMeta> blocks = new ArrayList<>();
 
         final TenantId tenant;

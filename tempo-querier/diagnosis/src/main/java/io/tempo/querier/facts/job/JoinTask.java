@@ -55,7 +55,10 @@ public final class JoinTask implements PluginTask.Join<JoinTask.Result> {
         return queryStartNanos;
     }
 
-    /** As {@link FactTask#key}. The query also determines which row groups of a block are read. */
+    /**
+     * Returns a digest of the query, like {@link FactTask#key}. The query also determines which row
+     * groups of a block are read.
+     */
     @Override
     public TaskKey key() {
         return TaskKey.of(digest.get());

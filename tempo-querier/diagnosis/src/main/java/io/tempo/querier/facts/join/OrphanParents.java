@@ -66,7 +66,7 @@ public final class OrphanParents {
         return parent == null ? null : parent.span;
     }
 
-    /** As {@link #parentOf}, with the block that has the parent. */
+    /** Finds the {@link #parentOf parent} of an orphan, with the block that has it. */
     public Orphan findParent(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
         Orphan client = clientWithIdOf(orphan);

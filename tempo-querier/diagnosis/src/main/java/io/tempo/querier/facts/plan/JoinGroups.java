@@ -61,7 +61,7 @@ public record JoinGroups(int count, Map<SourceId, Integer> bySource) implements 
         return new JoinGroups(count, bySource);
     }
 
-    /** As {@link #of}, for stored blocks or their row groups. */
+    /** Groups stored blocks or their row groups; see {@link #of}. */
     public static JoinStrategy ofBlocks(List<SourceSlice> blocks, int most) {
         return of(blocks, block -> List.of(block.hashRange()), most);
     }

@@ -55,7 +55,10 @@ public record ReadBudget(
     /** A sample is this fraction (1/n) of {@link #maxTraces}, so that estimating is much faster. */
     static final int SAMPLE_DIVISOR = 5;
 
-    /** In a larger range, each trace whose spans are read costs pages of many columns. */
+    /**
+     * The most traces in a small range. In a larger one, each trace whose spans are read costs
+     * pages of many columns.
+     */
     static final long SMALL_TRACES = 200_000;
 
     /** Divides {@link #unsureTraces} there, since 2,000 scattered traces touch most pages. */
@@ -64,7 +67,9 @@ public record ReadBudget(
     /** With more blocks, a job for each in every pass takes too long, so blocks are sampled. */
     static final int MAX_BLOCKS = 40;
 
-    /** The same for errors alone, which are cheaper to read. */
+    /**
+     * The most blocks that are read without sampling for errors alone, which are cheaper to read.
+     */
     static final int MAX_BLOCKS_OF_ERRORS = 80;
 
     /** The errors of a longer block are not counted by second, which takes quadratic time. */
@@ -73,13 +78,15 @@ public record ReadBudget(
     /** Enough to show who usually calls whom. */
     static final long SKETCH_TRACES = 100_000;
 
-    /** For a request that reads one set of traces; each pass then takes up to 48 jobs. */
+    /**
+     * The sample for a request that reads one set of traces; each pass then takes up to 48 jobs.
+     */
     public static final SampleLimit SAMPLE = new SampleLimit(16, 32, false, _ -> false);
 
-    /** For each side of a comparison, which makes twice the passes. */
+    /** The sample for each side of a comparison, which makes twice the passes. */
     public static final SampleLimit COMPARED_SAMPLE = new SampleLimit(8, 16, false, _ -> false);
 
-    /** For examples, and for each of many incidents. */
+    /** The sample for examples, and for each of many incidents. */
     public static final SampleLimit SMALL_SAMPLE = new SampleLimit(4, 0, true, _ -> false);
 
     /**
@@ -130,7 +137,9 @@ public record ReadBudget(
     /** After this many jobs, a large tenant's other incidents are described from samples. */
     static final int UNSAMPLED_INCIDENT_JOBS = 100;
 
-    /** So is a longer incident, which alone would use up these jobs. */
+    /**
+     * A longer incident is also described from a sample, since it alone would use up these jobs.
+     */
     static final int UNSAMPLED_INCIDENT_SECONDS = 3 * 3600;
 
     /** A filter cannot use stored route series, so it looks back over at most this many traces. */
@@ -144,7 +153,7 @@ public record ReadBudget(
      */
     static final double UNFILTERED_SLOW_REQUEST_TRACES = 20_000;
 
-    /** That sample grows until it can be expected to have this many slow requests. */
+    /** The sample of slow requests grows until it can be expected to have this many. */
     static final double MIN_SLOW_REQUESTS = 300;
 
     /** The steps of all series that are searched for slowdowns, the costliest part of detection. */
@@ -185,13 +194,19 @@ public record ReadBudget(
     /** The errors whose counts differ most; each adds traces to both samples of a comparison. */
     public static final int CHANGED_ERRORS = 40;
 
-    /** So that a rare root operation is compared too. */
+    /** The traces sampled for each root operation, so that a rare one is compared too. */
     public static final int TRACES_PER_ROOT = 12;
 
-    /** For all errors together, and again for all roots, so that the sample stays small. */
+    /**
+     * The most extra traces for all errors together, and again for all roots, so that the sample
+     * stays small.
+     */
     public static final int FURTHER_TRACES = 1200;
 
-    /** Of many errors or roots, the most frequent get this many each, since fewer show nothing. */
+    /**
+     * If there are many errors or roots, the most frequent get this many traces each, since fewer
+     * show nothing.
+     */
     public static final int MIN_STRATUM_TRACES = 4;
 
     /** The frontend builds a call tree of each sampled trace, so it draws fewer large ones. */
@@ -202,7 +217,10 @@ public record ReadBudget(
 
     // Samples of attributes
 
-    /** For each side of a comparison: a value's share is then right within 4.5 points. */
+    /**
+     * The traces sampled for each side of a comparison. A value's share is then right within 4.5
+     * points.
+     */
     public static final int ATTRIBUTE_TRACES = 500;
 
     /** The spans of a trace whose attributes are compared; further ones are mostly repetitions. */
@@ -217,7 +235,10 @@ public record ReadBudget(
     /** Only the most important findings get attributes and a history, since each needs queries. */
     public static final int FINDINGS_WITH_ATTRIBUTES = 3;
 
-    /** For a finding's slow or failed calls. Few suffice, since only frequent values are shown. */
+    /**
+     * The traces sampled for a finding's slow or failed calls. Few suffice, since only frequent
+     * values are shown.
+     */
     public static final int BAD_CALL_TRACES = 150;
 
     /** Up to this many calls of a trace, one search reads both the slow ones and the others. */
@@ -226,7 +247,10 @@ public record ReadBudget(
     /** The operations around the findings whose values are listed; two share a query per side. */
     public static final int OPERATIONS_WITH_VALUES = 6;
 
-    /** For their values, which shows a value of one call in a hundred about ten times. */
+    /**
+     * The traces sampled for attribute values, which shows a value of one call in a hundred about
+     * ten times.
+     */
     public static final int VALUE_TRACES = 1000;
 
     /** Beyond {@link #sampleTraces}, few sampled traces share a page, so each costs more. */
@@ -251,7 +275,10 @@ public record ReadBudget(
      */
     public static final int ATTRIBUTE_ROW_GROUPS = 4;
 
-    /** The same for a request that limits its traces, since a page draws up to a dozen samples. */
+    /**
+     * The row groups from which attributes are first sampled if a request limits its traces, since
+     * a page draws up to a dozen samples.
+     */
     public static final int LIMITED_ATTRIBUTE_ROW_GROUPS = 2;
 
     /** Such a request looks into more row groups only while it has found fewer traces than this. */

@@ -49,7 +49,7 @@ final class FactRun implements RunnerPlugin.SourceVisitor {
     private int visited;
 
     /**
-     * What the sources of one job share.
+     * The state that the sources of one job share.
      *
      * @param salt as {@link FactSource#salt}
      * @param steps as {@link JobWorkStats#steps}

@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
 /**
- * One request: who waits for its response, and what the results of its queries lack. Thread-safe.
+ * The caller of one API request: who is waiting for the response, and the warnings that its queries
+ * have collected. Thread-safe.
  *
  * @param tenants whose data is asked for, sorted, each once
  * @param gone whether the client has gone, or its time is over
@@ -47,8 +48,8 @@ public record Caller(
     }
 
     /**
-     * The same request, for a query that only helps to make its response. Unreadable data still
-     * makes the response partial, but that query's limits say nothing about it.
+     * Returns the caller for a helper query of the same request. Unreadable data still makes the
+     * response partial, but the helper query's limits are not reported.
      */
     public Caller auxiliary() {
         return new Caller(tenants, gone, answered, reported, true);
@@ -61,7 +62,7 @@ public record Caller(
                 Caveats::plus);
     }
 
-    /** What the response lacks, as far as is known by now. */
+    /** Returns the response's warnings so far. */
     public Caveats caveats() {
         return reported.get();
     }

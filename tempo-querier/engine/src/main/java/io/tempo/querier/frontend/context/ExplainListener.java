@@ -9,32 +9,35 @@ import io.tempo.querier.sources.TenantSources;
 
 import java.util.List;
 
-/** Is told what is looked at for a query, what is not, and why. Thread-safe. */
+/**
+ * Is notified of which data a query reads, which it skips, and why, for {@code explain}.
+ * Thread-safe.
+ */
 public interface ExplainListener {
 
-    /** Keeps nothing. */
+    /** A listener that ignores all events. */
     ExplainListener NONE =
             new ExplainListener() {};
 
     /**
-     * The data that there is. Only valid during the call. If it is told again, the query has begun
-     * anew, and what was told before does not count.
+     * Called with the query's sources, which are valid only during the call. A second call means
+     * that the query has restarted, and that earlier events no longer count.
      */
     default void opened(List<TenantSources> sources) {}
 
-    /** What indexes did before the jobs were planned. */
+    /** Called with the effect of the indexes, before the jobs are planned. */
     default void indexed(IndexUsageStats use) {}
 
     /** The planner has decided what to read. A query may have several plans. */
     default void planned(ReadPlan plan) {}
 
-    /** A job did not have to be done. */
+    /** Called for a job that did not need to run. */
     default void skipped(PlannedJob job, String reason) {}
 
     /** A job's result came from the {@link ResultCache}; {@link #done} is told of it as well. */
     default void cached(PlannedJob job) {}
 
-    /** A job was done. */
+    /** Called for a job that has finished. */
     default void done(PlannedJob job, JobWorkStats work) {}
 
     /** The query has its answer, or has failed. */

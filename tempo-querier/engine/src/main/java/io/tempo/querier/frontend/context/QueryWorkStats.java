@@ -4,13 +4,13 @@ import io.tempo.core.search.Caveats;
 import io.tempo.querier.job.JobWorkStats;
 
 /**
- * What was done for an answer so far.
+ * The statistics and warnings of a query so far.
  *
- * @param jobs that the question was cut into
- * @param completedJobs those that were done, or did not have to be
+ * @param jobs the number of jobs that the query was split into
+ * @param completedJobs the jobs that have finished or were skipped
  * @param blocks blocks among the sources
  * @param blockBytes size of those blocks
- * @param work what queriers did
+ * @param work the summed statistics of the jobs
  * @param caveats the data that was not read. If there is any, not all jobs count as completed
  */
 public record QueryWorkStats(

@@ -158,8 +158,8 @@ public final class BlockSelection {
     }
 
     /**
-     * A job with the true end of its data in the window. A block of imported traces ends when they
-     * arrived, and would otherwise be searched before all that is newer than they are.
+     * Returns a job with the actual end of its data in the window. A block of imported traces ends
+     * when they arrived, and would otherwise be searched before newer data.
      */
     public PlannedJob withTrueEnd(PlannedJob planned) {
         List<BlockMeta> blocks =
@@ -177,7 +177,7 @@ public final class BlockSelection {
         return Math.min(meta.startsByNanos(), choice == null ? Long.MAX_VALUE : choice.endNanos);
     }
 
-    /** What the indexes have done so far. */
+    /** Returns how the indexes have helped so far. */
     public IndexUsageStats use() {
         Map<String, Integer> answered = new TreeMap<>();
         Map<String, Integer> scanned = new TreeMap<>();

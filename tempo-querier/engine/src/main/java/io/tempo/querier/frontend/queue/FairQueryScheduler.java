@@ -46,7 +46,7 @@ final class FairQueryScheduler {
         private int runningJobs;
     }
 
-    /** A round of a query that may have a job. */
+    /** One round of a query, which may have jobs to hand out. */
     static final class Turn {
         private final String tenant;
         private final JobQueue.Source source;
@@ -73,7 +73,10 @@ final class FairQueryScheduler {
             return usage.runningJobs == 0;
         }
 
-        /** 0 up to half a second, 1 up to half a minute, and so on. */
+        /**
+         * Returns the query's length class: 0 up to half a second, 1 up to half a minute, and so
+         * on.
+         */
         private int length() {
             int bits = Long.SIZE - Long.numberOfLeadingZeros(usage.nanos / SHORT_NANOS);
             return (bits + 5) / 6;
@@ -101,7 +104,7 @@ final class FairQueryScheduler {
         return turns;
     }
 
-    /** A query has supplied a job: its tenant moves to the end. */
+    /** Moves a query's tenant to the end, after the query has supplied a job. */
     void taken(Turn turn) {
         turn.usage.runningJobs++;
         Queries queries = tenants.remove(turn.tenant);

@@ -22,21 +22,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /**
- * Brings jobs to queriers, as soon as there is a job and a querier with room for it. Tenants take
- * turns, however many queries and jobs each of them has ({@link FairQueryScheduler}); a job goes to
- * the querier that it prefers ({@link QuerierAffinity}) if that has room, and otherwise to the
- * least busy one. A job that is done again goes to another querier than before, if there is one. A
- * query's jobs are not put here: its {@link Source} is asked for the next one when a querier has
- * room, so that a query that has found enough, or has been given up, leaves nothing behind.
+ * Dispatches jobs to queriers as soon as one has room. Tenants take turns, however many queries and
+ * jobs each of them has ({@link FairQueryScheduler}). A job goes to its preferred querier ({@link
+ * QuerierAffinity}) if that has room, and otherwise to the least busy one. A retried job goes to
+ * another querier, if there is one. The queue stores no jobs: it asks a query's {@link Source} for
+ * the next one when a querier has room, so a finished or cancelled query leaves nothing behind.
  *
- * <p>Slow jobs may take all of a querier's slots. For a query without a job under way, only the
- * jobs of the last half second count. So it gets an <em>extra</em> job there. If the query is
- * short, which only processor time can tell, the querier or the live-store interrupts the slow ones
- * for it.
+ * <p>Slow jobs may take all of a querier's slots. For a query without a running job, only the jobs
+ * that started in the last half second count as taking a slot, so it gets an <em>extra</em> job
+ * there. If the query is short, which only its processor time can show, the querier or the
+ * live-store interrupts the slow jobs for it.
  *
- * <p>There are no threads here: jobs are given by whoever brings a query, tells the outcome of a
- * job, or connects a querier. One of them at a time looks for the next job; whoever comes meanwhile
- * leaves a note that there is news, and the other looks again.
+ * <p>The queue has no threads. Jobs are dispatched by the thread that adds a query, reports the
+ * outcome of a job, or connects a querier. Only one thread at a time looks for the next job; a
+ * thread that arrives meanwhile sets a flag, which makes the first look again.
  *
  * <p>The monitor guards the fields and nothing else: sources and queriers are only called without
  * it, so they may call the queue, and hold locks of their own while they do. Thread-safe.
@@ -49,7 +48,7 @@ public final class JobQueue implements AutoCloseable {
      */
     private static final int OVERLOAD_JOBS = 8;
 
-    /** Each takes a thread, and may turn out to be slow too. */
+    /** The limit on a tenant's extra jobs. Each takes a thread, and may turn out to be slow too. */
     private static final int MAX_EXTRA_JOBS_PER_TENANT = 32;
 
     private final int maxOutstandingPerTenant;
@@ -58,7 +57,7 @@ public final class JobQueue implements AutoCloseable {
     private final Multiset<String> extraJobs = HashMultiset.create();
     private final FairQueryScheduler turns = new FairQueryScheduler();
 
-    /** The jobs under way that have not turned out to be slow, the oldest first. */
+    /** The running jobs that have not turned out to be slow, the oldest first. */
     private final SequencedSet<Given> recentJobs = new LinkedHashSet<>();
 
     private final List<Connection> queriers = new ArrayList<>();
@@ -66,20 +65,20 @@ public final class JobQueue implements AutoCloseable {
     private int slots;
     private boolean closed;
 
-    /** Whether somebody looks for the next job. */
+    /** Whether a thread is looking for the next job. */
     private boolean looking;
 
-    /** Whether something has changed since that began. */
+    /** Whether something has changed since that thread began to look. */
     private boolean news;
 
-    /** Where the jobs of one query come from. */
+    /** Supplies the jobs of one query. */
     public interface Source {
 
         /**
-         * The next job for which there is {@code room}, or null if there is none now; must be
-         * quick. Asked by one thread at a time, perhaps once more after the source was removed. Say
-         * {@link JobQueue#wakeUp} when there is a job again, unless that is because of a job's
-         * outcome.
+         * Returns the next job for which there is {@code room}, or null if there is none now; must
+         * not block. It is called by one thread at a time, possibly once more after the source was
+         * removed. Call {@link JobQueue#wakeUp} when there is a job again, unless that is because
+         * of a job's outcome.
          */
         Offer next(Room room);
 
@@ -90,12 +89,13 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /**
-     * Queriers as they were when somebody began to look for a job.
+     * A snapshot of the queriers, taken when a thread begins to look for a job.
      *
-     * @param connected those that do jobs
-     * @param free those that can take another one, the one that is next first
-     * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
-     * @param overloaded those that are so much busier than another that no job prefers them
+     * @param connected all connected queriers
+     * @param free the queriers that can take another job, in order of preference
+     * @param freeForScans the queriers that can take a {@linkplain Job#isScan scan}, in the same
+     *     order
+     * @param overloaded the queriers that are so much busier than another that no job prefers them
      */
     public record Room(
             List<Connection> connected,
@@ -113,8 +113,8 @@ public final class JobQueue implements AutoCloseable {
         }
 
         /**
-         * Whether a job can be given to somebody. One that was tried before waits for a querier
-         * that has not had it, as long as one is connected.
+         * Returns whether some querier can take a job. A retried job waits for a querier that has
+         * not had it, as long as one is connected.
          */
         public boolean isFor(boolean scan, Set<Connection> tried) {
             return choose(scan, tried) != null;
@@ -158,7 +158,7 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param scan whether it is a {@linkplain Job#isScan scan}
      * @param tried queriers that have been given the job before; the one that gets it now is added
-     * @param affinity its {@link QuerierAffinity}
+     * @param affinity the job's {@link QuerierAffinity}
      */
     public record Offer(
             Assignment job, boolean scan, Set<Connection> tried, OptionalLong affinity) {
@@ -179,47 +179,59 @@ public final class JobQueue implements AutoCloseable {
         JobControl control();
 
         /**
-         * Has a listener called once nobody wants the job's result any more; at once if that is so
-         * already. The outcome is still to be reported, when the querier has room for another job.
+         * Registers a listener that is called when the job's result is no longer wanted, or at once
+         * if that is already so. The outcome must still be reported, when the querier has room for
+         * another job.
          */
         void onCancel(Runnable listener);
 
-        /** The job is done. */
+        /** Reports that the job has succeeded. */
         void succeed(JobResult result);
 
-        /** The job cannot be done; the query fails, unless it helps to split the job. */
+        /**
+         * Reports that the job has failed. The query then fails, unless splitting the job helps.
+         */
         void fail(Throwable cause);
 
-        /** The querier went away or did not answer; another one may do the job, a few times. */
+        /**
+         * Reports that the querier has disconnected or not responded. The job is retried on another
+         * one, a limited number of times.
+         */
         void lost(String reason);
 
-        /** The querier has not done the job, for no fault of the job's; another one does it. */
+        /**
+         * Reports that the querier has not run the job, through no fault of the job. Another
+         * querier runs it.
+         */
         void returned();
     }
 
-    /** Does jobs: a querier, or threads of this process. */
+    /** Runs jobs: a remote querier, or threads of this process. */
     public interface Worker {
 
         /**
-         * Takes a job; must be quick. Apart from extra jobs, it has no more than its slots.
+         * Accepts a job; must not block. Apart from extra jobs, a worker never has more jobs than
+         * slots.
          *
          * @return false if it takes no more jobs, neither this one nor any other
          */
         boolean give(Assignment job);
 
-        /** There will be no further jobs. */
+        /** Tells the worker that it will get no further jobs. */
         void dismiss();
 
-        /** Its name, from which all query-frontends derive the jobs that prefer it. */
+        /**
+         * Returns the worker's name, from which all query-frontends derive the jobs that prefer it.
+         */
         default String name() {
             return "";
         }
     }
 
     /**
-     * A queue.
+     * Creates an empty queue.
      *
-     * @param maxOutstandingPerTenant queries of a tenant, being answered or waiting; more are
+     * @param maxOutstandingPerTenant the limit on a tenant's running and waiting queries; more are
      *     refused
      */
     public JobQueue(int maxOutstandingPerTenant, FrontendMetrics metrics) {
@@ -251,7 +263,7 @@ public final class JobQueue implements AutoCloseable {
         return new Admission(tenant);
     }
 
-    /** A query that was let in. */
+    /** A query that has been admitted to the queue. */
     public final class Admission implements AutoCloseable {
         private final String tenant;
         private final FairQueryScheduler.Usage usage = new FairQueryScheduler.Usage();
@@ -260,7 +272,7 @@ public final class JobQueue implements AutoCloseable {
             this.tenant = tenant;
         }
 
-        /** Offers jobs. */
+        /** Adds a source of jobs. */
         public void add(Source source) {
             synchronized (JobQueue.this) {
                 turns.add(tenant, source, usage);
@@ -268,7 +280,7 @@ public final class JobQueue implements AutoCloseable {
             wakeUp();
         }
 
-        /** Takes the offer back. */
+        /** Removes a source of jobs. */
         public void remove(Source source) {
             synchronized (JobQueue.this) {
                 turns.remove(tenant, source);
@@ -287,7 +299,7 @@ public final class JobQueue implements AutoCloseable {
     /**
      * Connects a querier, which is given jobs from now on.
      *
-     * @param slots how many it does at a time
+     * @param slots how many jobs the worker runs at a time
      * @param scans how many of these may be {@linkplain Job#isScan scans}
      * @param waitingScans further scans that it takes, which mostly wait for a bucket
      */
@@ -312,7 +324,10 @@ public final class JobQueue implements AutoCloseable {
         return connection;
     }
 
-    /** Queriers on one host have the same name, unless their ids are configured. */
+    /**
+     * Returns a key for a querier that no other has. Queriers on one host have the same name,
+     * unless their IDs are configured.
+     */
     private long unusedKey(String name) {
         Set<Long> used = queriers.stream().map(querier -> querier.key).collect(Collectors.toSet());
         long key = RendezvousHash.key(name);
@@ -336,7 +351,10 @@ public final class JobQueue implements AutoCloseable {
         return keysOf(queriers.stream().filter(each -> each.slots > 0).toList());
     }
 
-    /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
+    /**
+     * The connection of a querier that takes jobs; {@link #close} it when the querier leaves.
+     * Thread-safe.
+     */
     public final class Connection implements AutoCloseable {
         private final int scans;
         private final int waitingScans;
@@ -345,10 +363,10 @@ public final class JobQueue implements AutoCloseable {
         private long key;
         private int slots;
 
-        /** Its jobs, other than the extra ones. */
+        /** The querier's jobs, other than the extra ones. */
         private final Load regular = new Load();
 
-        /** Its jobs in {@link JobQueue#recentJobs}. */
+        /** The querier's jobs in {@link JobQueue#recentJobs}. */
         private final Load recent = new Load();
 
         private int busy;
@@ -359,7 +377,10 @@ public final class JobQueue implements AutoCloseable {
             this.worker = worker;
         }
 
-        /** Scans take its slots only when those for waiting scans are full. */
+        /**
+         * Returns whether the querier has room. Scans take its regular slots only when those for
+         * waiting scans are full.
+         */
         private boolean hasRoom(Load load, boolean scan) {
             boolean hasFreeSlot = load.jobs - Math.min(load.scans, waitingScans) < slots;
             return scan
@@ -375,7 +396,10 @@ public final class JobQueue implements AutoCloseable {
             return slots == 0 ? 0 : Math.min(slots, scans) + waitingScans;
         }
 
-        /** Says how many jobs it can do at a time from now on; it may have more at the moment. */
+        /**
+         * Sets how many jobs the querier can run at a time from now on; it may have more at the
+         * moment.
+         */
         public void resize(int count) {
             synchronized (JobQueue.this) {
                 if (!queriers.contains(this)) {
@@ -414,7 +438,10 @@ public final class JobQueue implements AutoCloseable {
             wakeUp();
         }
 
-        /** It is given no further jobs. Those that it has must still be reported. */
+        /**
+         * Stops assigning jobs to the querier. The outcomes of its current jobs must still be
+         * reported.
+         */
         @Override
         public void close() {
             synchronized (JobQueue.this) {
@@ -423,7 +450,7 @@ public final class JobQueue implements AutoCloseable {
                 }
                 setSlots(0);
             }
-            // A job may have waited for this one, as all others had tried it.
+            // A job may have been waiting for this querier, because all others had tried it.
             wakeUp();
         }
     }
@@ -439,7 +466,7 @@ public final class JobQueue implements AutoCloseable {
         }
     }
 
-    /** A job under way; its outcome makes room for another one. */
+    /** A running job, whose outcome frees a slot for another one. */
     private static final class Given implements Assignment {
         private final Assignment assignment;
         private final FairQueryScheduler.Turn turn;
@@ -476,7 +503,8 @@ public final class JobQueue implements AutoCloseable {
             try {
                 outcome.run();
             } finally {
-                // Once, also where an outcome that cannot be taken in is followed by a failure.
+                // Count the end only once, even if an outcome that cannot be accepted is followed
+                // by a failure.
                 if (ended.compareAndSet(false, true)) {
                     querier.ended(this);
                 }
@@ -505,20 +533,22 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /**
-     * Gives jobs until there are none, or nobody has room, or somebody else sees to it. Also for a
-     * source that had no job and may have one now.
+     * Dispatches jobs until none is left, no querier has room, or another thread is dispatching.
+     * Call it also when a source that had no job may have one now.
      */
     public void wakeUp() {
         for (Given next = nextGiven(); next != null; next = nextGiven()) {
             if (!next.querier.worker.give(next)) {
-                // First, or it would be given the same job again.
+                // Close the querier first, or it would be given the same job again.
                 next.querier.close();
                 next.returned();
             }
         }
     }
 
-    /** As {@link #wakeUp}, if a job has turned out to be slow. Queries that wait call it often. */
+    /**
+     * Calls {@link #wakeUp} if a job has turned out to be slow. Waiting queries call this often.
+     */
     public void wakeUpIfSlow() {
         if (forgetSlowJobs()) {
             wakeUp();
@@ -535,7 +565,7 @@ public final class JobQueue implements AutoCloseable {
         return recentJobs.size() < before;
     }
 
-    /** The next job, or null if there is none now or somebody else looks for it. */
+    /** Returns the next job; null if there is none now, or another thread is looking for it. */
     private Given nextGiven() {
         Round round = beginToLook();
         try {
@@ -555,7 +585,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /**
-     * What there is to look through: queriers with room, and the queries to ask, in order.
+     * The input of one dispatch round: the queriers with room, and the queries to ask, in order.
      *
      * @param withExtra the room of the queries in {@code entitled}
      */
@@ -574,7 +604,10 @@ public final class JobQueue implements AutoCloseable {
         return newRound();
     }
 
-    /** Another round if there is news; else null, and nobody looks any more. */
+    /**
+     * Returns another round if something has changed; otherwise null, and this thread stops
+     * looking.
+     */
     private synchronized Round lookAgain() {
         looking = news;
         return looking ? newRound() : null;
@@ -604,7 +637,7 @@ public final class JobQueue implements AutoCloseable {
         return turn.isIdle() && extraJobs.count(turn.tenant()) < MAX_EXTRA_JOBS_PER_TENANT;
     }
 
-    /** Of those with room the one with the least to do; those with equally much take turns. */
+    /** Lists the queriers with room, the least loaded first. Equally loaded ones take turns. */
     private Room room(boolean mayBeExtra) {
         List<Connection> connected = new ArrayList<>();
         for (int i = 0; i < queriers.size() && !closed; i++) {
@@ -625,8 +658,8 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /**
-     * Asks queries for a job until one has it. Nobody else gives jobs meanwhile, so there is still
-     * room for it, unless its querier is leaving: then it gives the job back.
+     * Asks the queries for a job until one has it. No other thread dispatches meanwhile, so there
+     * is still room for the job, unless its querier is leaving and gives it back.
      */
     private Given find(Round round) {
         for (FairQueryScheduler.Turn turn : round.turns()) {
@@ -663,17 +696,17 @@ public final class JobQueue implements AutoCloseable {
                 && queriers.stream().allMatch(querier -> querier.busy == 0);
     }
 
-    /** How many jobs queriers can do at a time, all together. */
+    /** Returns how many jobs all queriers together can run at a time. */
     public synchronized int slots() {
         return slots;
     }
 
-    /** How many {@linkplain Job#isScan scans} they take at a time. */
+    /** Returns how many {@linkplain Job#isScan scans} all queriers together accept at a time. */
     public synchronized int scanSlots() {
         return queriers.stream().mapToInt(Connection::scanSlots).sum();
     }
 
-    /** Lets queriers go. */
+    /** Disconnects all queriers. */
     @Override
     public void close() {
         List<Connection> left;

@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend.queue;
 
-/** The queriers that were given a job all went away or did not answer. */
+/** Thrown if all queriers that were given a job have disconnected or not responded. */
 public final class LostJobException extends RuntimeException {
 
     public LostJobException(int attempts, String reason) {

@@ -1,6 +1,6 @@
 package io.tempo.querier.frontend.queue;
 
-/** A tenant has too many queries at a time; the client should come back later. */
+/** Thrown if a tenant has too many queries at a time; the client should retry later. */
 public final class QueueFullException extends RuntimeException {
 
     QueueFullException() {

@@ -26,7 +26,7 @@ public final class FragmentChainLookup {
     /**
      * Returns the further fragments, by source.
      *
-     * @param fragments those whose neighbours may not all have been searched
+     * @param fragments the fragments whose neighbouring sources may not all have been searched
      * @param searched the {@linkplain SourceSlice#id ids} of the sources that were
      * @param range has the hashes of all these traces
      * @param usesRanges whether blocks are asked only for the traces in their hash range

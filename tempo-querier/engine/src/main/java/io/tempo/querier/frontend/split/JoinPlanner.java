@@ -44,7 +44,7 @@ public final class JoinPlanner {
 
     private final Task.OfTables<?> task;
 
-    /** By ascending start. */
+    /** The sources, by ascending start time. */
     private final List<SourceSlice> sources;
 
     private final Map<BatchKey, Batch> open = new LinkedHashMap<>();

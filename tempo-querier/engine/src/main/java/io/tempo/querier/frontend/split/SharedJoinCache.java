@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 public final class SharedJoinCache {
     private static final int POOL_DIVISOR = 16;
 
-    /** It is short, since nothing tells this cache of late spans. */
+    /** How long an entry is kept. It is short, since late spans do not invalidate this cache. */
     private static final Duration LIFETIME = Duration.ofSeconds(10);
 
     private final AsyncCache<Key, Cacheable> joins;
@@ -43,7 +43,7 @@ public final class SharedJoinCache {
      */
     private record Key(Record what, List<SourceId> sources, List<Optional<BlockIdentity>> blocks) {}
 
-    /** Makes a join. */
+    /** Computes a join. */
     @FunctionalInterface
     public interface Joining<T> {
         T join() throws InterruptedException;
@@ -95,7 +95,7 @@ public final class SharedJoinCache {
         } catch (ExecutionException e) {
             throw new IllegalStateException("a join never completes with an exception", e);
         } finally {
-            // Those who wait for a request that has failed make their own join.
+            // Requests that wait for a failed request compute the join themselves.
             own.complete(null);
         }
     }

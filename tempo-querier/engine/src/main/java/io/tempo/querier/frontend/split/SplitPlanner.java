@@ -223,7 +223,10 @@ final class SplitPlanner {
         return task.usesIndex() ? source.hashRange() : HashRange.ALL;
     }
 
-    /** In the middle of a stretched source, only the spans at the query's time matter. */
+    /**
+     * Returns whether the IDs of two sources must be compared. In the middle of a source that a
+     * wrong clock has stretched, only the spans at the query's time matter.
+     */
     private boolean areCompared(SourceSlice a, SourceSlice b) {
         if (!rangeOf(a).overlaps(rangeOf(b))) {
             return false;

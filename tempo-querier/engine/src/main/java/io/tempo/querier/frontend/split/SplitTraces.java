@@ -49,7 +49,10 @@ import java.util.stream.Stream;
  */
 public final class SplitTraces {
 
-    /** An id is in the scan of its source and in a job that joins it. */
+    /**
+     * The memory per fragment: its ID is held by the scan of its source and by the job that joins
+     * it.
+     */
     private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
 
     /** The results of this many jobs show how many more fit in a round. */
@@ -68,7 +71,7 @@ public final class SplitTraces {
     /** The fragments that the last round has added to {@link #found}. */
     private final Map<SourceId, SourceSlice> fresh = new LinkedHashMap<>();
 
-    /** By the key of a source, the ranges in which it was compared with all its neighbours. */
+    /** For each source, the hash ranges in which it was compared with all its neighbours. */
     private final SetMultimap<SourceId, HashRange> compared = HashMultimap.create();
 
     /** The keys of the targets whose traces have all been evaluated, and whose ids were dropped. */
@@ -104,7 +107,10 @@ public final class SplitTraces {
         return sourcesOf(find).stream().limit(taskOf(find).targets()).map(SourceSlice::id);
     }
 
-    /** A query is partial if it would have to hold more fragments at a time. */
+    /**
+     * Returns the most fragments that a query may hold at a time. Beyond that, its result is
+     * partial.
+     */
     static int maxFragments(SplitContext context) {
         return Ints.saturatedCast(context.maxPlanBytes() / FRAGMENT_BYTES);
     }
@@ -239,7 +245,7 @@ public final class SplitTraces {
      * Drops the ids that later rounds do not need, if memory is getting short. Call it after the
      * joins and scans of a round.
      *
-     * @param scans those that have not run yet
+     * @param scans the scans that have not run yet
      */
     public void release(List<PlannedJob> scans) {
         if (pending.isEmpty() || fragments <= maxFragments(context) / 4) {

@@ -39,7 +39,7 @@ final class AdaptiveRequestTimeout {
         double bytes;
         double responses;
 
-        /** For how long an incomplete response has been arriving; -1 if there is none. */
+        /** How long an incomplete response has been arriving; -1 if there is none. */
         long receivingNanos = -1;
 
         /** Returns for how long a response has been arriving if it has made progress, or else 0. */
@@ -76,7 +76,7 @@ final class AdaptiveRequestTimeout {
     /**
      * Looks at a consumer's metrics; call it after each poll.
      *
-     * @param nanos as {@link System#nanoTime}
+     * @param nanos the current {@link System#nanoTime}
      * @return whether {@link #current} has changed
      */
     boolean update(Map<MetricName, ? extends Metric> metrics, long nanos) {

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The network layer of Kafka's clients, with their TLS and login. Their public API cannot send a
- * request to a chosen broker. Not thread-safe.
+ * Sends requests to a chosen broker, which the public API of Kafka's clients cannot do. It uses
+ * their network layer, with its TLS and login. Not thread-safe.
  */
 final class BrokerConnections implements AutoCloseable {
 
@@ -31,7 +31,7 @@ final class BrokerConnections implements AutoCloseable {
 
     private final Metrics metrics = new Metrics();
 
-    /** Takes the settings of an admin client, and connects on first use. */
+    /** Creates the connections from an admin client's settings, and connects on first use. */
     BrokerConnections(Map<String, Object> settings) {
         AdminClientConfig config = new AdminClientConfig(settings);
         List<String> addresses = config.getList(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);

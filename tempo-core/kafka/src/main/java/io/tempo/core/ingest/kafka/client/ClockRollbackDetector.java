@@ -19,7 +19,7 @@ final class ClockRollbackDetector {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockRollbackDetector.class);
 
-    /** A shorter stall ends by itself before any session expires. */
+    /** Smaller clock steps are ignored, since the stall ends before any session expires. */
     private static final long TOLERATED_MILLIS = 5_000;
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);

@@ -65,7 +65,7 @@ final class ConsumerState {
         positions.put(partition, (consumer, name) -> consumer.seek(name, offset));
     }
 
-    /** As in Kafka's API, no partitions means all. */
+    /** Records a seek. As in Kafka's API, an empty collection means all partitions. */
     void seek(Collection<TopicPartition> partitions, Seek seek) {
         (partitions.isEmpty() ? assigned : partitions).forEach(name -> positions.put(name, seek));
     }

@@ -28,9 +28,10 @@ import java.util.stream.Stream;
  * Credentials for Kafka as a JSON object: from the configuration, a file, or an HTTP server on a
  * Unix socket. They are read at each sign-in, since they expire. Errors never quote them.
  *
- * @param prefix of the keys, for errors: {@code ingest.kafka.sasl_oauthbearer_}
+ * @param prefix the prefix of the configuration keys, for errors: {@code
+ *     ingest.kafka.sasl_oauthbearer_}
  * @param file "" for none, like {@code socket}
- * @param timeout for the socket's answer; zero for none
+ * @param timeout the timeout for the socket's response; zero for none
  */
 record CredentialSource(
         String prefix,
@@ -44,7 +45,7 @@ record CredentialSource(
 
     private static final int MAX_BYTES = 1 << 20;
 
-    /** How many of the three are set. */
+    /** Returns how many of the three sources (text, file and socket) are configured. */
     long count() {
         return Stream.of(configured.isPresent(), !file.isEmpty(), !socket.isEmpty())
                 .filter(set -> set)

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What all clients of the span log have in common: how they reach the brokers and who they are. The
- * password is wrapped where Kafka's own classes print settings; never log these maps.
+ * Builds the settings that all Kafka clients share: broker addresses, TLS and authentication. The
+ * password is wrapped so that Kafka's own classes do not print it; never log these maps.
  */
 public final class KafkaClientSettings {
 
@@ -33,12 +33,13 @@ public final class KafkaClientSettings {
      */
     private static final int CONSUMER_REQUEST_MILLIS = 10_000;
 
-    /** Likewise for admin clients, whose responses are small. */
+    /** The request timeout of admin clients, whose responses are small. */
     private static final int ADMIN_REQUEST_MILLIS = 5_000;
 
     /**
-     * All clients of a configuration object share its TLS. So one that is created while the files
-     * are being renewed uses the previous certificate, instead of failing on half a pair.
+     * The TLS settings that all clients of a configuration object share. A client that is created
+     * while the files are being renewed thus uses the previous certificate, instead of failing on a
+     * mismatched pair.
      */
     private static final Map<IngestConfig.Kafka, ClientTls> TLS = new MapMaker().weakKeys().makeMap();
 
@@ -133,10 +134,10 @@ public final class KafkaClientSettings {
     }
 
     /**
-     * Settings of an admin client, to be added to. One that has lost all brokers stays with those
-     * that it knew: to go back to the first addresses it does some 400 times a second while nobody
-     * answers there (kafka-clients 4.3), with a line in the log each time. So whoever keeps one
-     * takes a new one when it has failed.
+     * Returns the modifiable settings of an admin client. Such a client keeps the brokers that it
+     * knew when it loses them all. Falling back to the bootstrap addresses would retry, and log,
+     * about 400 times per second (kafka-clients 4.3). So callers must replace a client that has
+     * failed.
      *
      * @param answerTime after which a question has failed
      * @throws IllegalArgumentException as {@link #of}
@@ -198,7 +199,8 @@ public final class KafkaClientSettings {
     /**
      * The settings of a login; empty if there are no credentials.
      *
-     * @param prefix of the three keys, for errors: {@code ingest.kafka.sasl_}
+     * @param prefix the prefix of the three configuration keys, for errors: {@code
+     *     ingest.kafka.sasl_}
      * @throws IllegalArgumentException if the mechanism is not supported, or a credential is
      *     missing
      */

@@ -11,9 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes clients of Kafka. Whatever speaks to the span log takes them from here, so that tests can
- * put a simulated log in the place of a broker. Settings are those of Kafka's own clients;
- * thread-safe.
+ * The factory of all Kafka clients, which tests replace to simulate a broker. Settings are those of
+ * Kafka's own clients. Thread-safe.
  */
 public interface KafkaClients {
 

@@ -27,7 +27,10 @@ public final class MskIamLogin extends IAMClientCallbackHandler {
 
     private CredentialSource source;
 
-    /** Without configured keys, the library finds them as AWS's SDK does. */
+    /**
+     * Returns the client settings. Without configured keys, the library uses the AWS SDK's default
+     * credentials.
+     */
     static Map<String, Object> settings(IngestConfig.MskIam config) {
         boolean hasKey = config.saslMskIamAccessKey().isSet();
         JsonNode configured =

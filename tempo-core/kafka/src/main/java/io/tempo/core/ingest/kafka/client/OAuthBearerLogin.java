@@ -34,7 +34,7 @@ public final class OAuthBearerLogin implements AuthenticateCallbackHandler {
 
     private CredentialSource source;
 
-    /** Those of the last token, which Kafka asks for next. */
+    /** The SASL extensions of the last token, which Kafka asks for next. */
     private final Map<String, String> extensions = new HashMap<>();
 
     static Map<String, Object> settings(IngestConfig.OAuthBearer config) {

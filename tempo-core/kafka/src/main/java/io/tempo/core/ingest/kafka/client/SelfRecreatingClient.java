@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Stands for a producer or an admin client. When the clock is set back, it aborts the client, whose
- * pending requests fail, and the next call creates another. Thread-safe.
+ * A proxy for a Kafka producer or admin client. When the clock is set back, it aborts the client,
+ * whose pending requests fail, and the next call creates another. Thread-safe.
  */
 final class SelfRecreatingClient<T> extends AbstractInvocationHandler {
 
@@ -18,7 +18,7 @@ final class SelfRecreatingClient<T> extends AbstractInvocationHandler {
     private final ClockRollbackDetector clock;
     private final Runnable onStep = this::discard;
 
-    /** Null between a step of the clock and the next call. */
+    /** The current client; null between a clock step and the next call. */
     private volatile T client;
 
     private boolean closed;
@@ -34,7 +34,9 @@ final class SelfRecreatingClient<T> extends AbstractInvocationHandler {
         clock.add(onStep);
     }
 
-    /** Takes no lock, which a caller may hold during a slow DNS lookup. */
+    /**
+     * Discards the client. It takes no lock, since a caller may hold that during a slow DNS lookup.
+     */
     private void discard() {
         T stalled = client;
         if (stalled != null) {

@@ -14,9 +14,10 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Makes clients that recreate themselves when Kafka's own would stall: after the wall clock was set
- * back, and when a consumer's fetches are too slow for its request timeout. Requests that are
- * pending at a step of the clock fail. Consumers keep their partitions and positions. Thread-safe.
+ * Creates Kafka clients that recreate themselves when the standard ones would stall: after the wall
+ * clock was set back, and when a consumer's fetches are too slow for its request timeout. Requests
+ * that are pending during a clock step fail. Consumers keep their partitions and positions.
+ * Thread-safe.
  */
 public final class SelfRecreatingClients implements KafkaClients {
 

@@ -28,8 +28,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Stands for a consumer, and replaces it during a poll after the clock was set back, or when it
- * needs another {@link AdaptiveRequestTimeout}. The successor continues at the same positions.
+ * A proxy for a Kafka consumer, which replaces it during a poll after the clock was set back, or
+ * when it needs another {@link AdaptiveRequestTimeout}. The new consumer continues at the same
+ * positions.
  *
  * <p>A static member rejoins under its name, and its listener hears only of the partitions that
  * have changed owners meanwhile. Other members leave their group and join it again. Used by one
@@ -49,7 +50,7 @@ final class SelfRecreatingConsumer extends AbstractInvocationHandler {
     private final ConsumerState state = new ConsumerState();
     private final Membership membership = new Membership();
 
-    /** Empty if the partitions are assigned by hand. */
+    /** Subscribes a new consumer; empty if the partitions are assigned manually. */
     private Optional<java.util.function.Consumer<Consumer<?, ?>>> subscription = Optional.empty();
 
     private Optional<ConsumerRebalanceListener> listener = Optional.empty();
@@ -196,7 +197,7 @@ final class SelfRecreatingConsumer extends AbstractInvocationHandler {
         try {
             successor = clients.consumer(settings);
         } catch (KafkaException e) {
-            // As when the brokers' names do not resolve. The next poll tries again.
+            // This happens if the brokers' names do not resolve. The next poll retries.
             LOG.debug("cannot recreate the Kafka consumer yet", e);
             return;
         }

@@ -42,7 +42,7 @@ public final class StaleLeaderCheck implements AutoCloseable {
     private long lastSuccessNanos;
     private boolean closed;
 
-    /** Takes the settings of an admin client, and connects on first use. */
+    /** Creates the check from an admin client's settings, and connects on first use. */
     StaleLeaderCheck(Map<String, Object> settings) {
         this.settings = settings;
     }

@@ -16,7 +16,7 @@ public record BadRequestRate(RequestSums all, RequestSums bad) {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
 
-    /** For errors: as {@link #value}, but with each attempt of a request that was retried. */
+    /** Returns the error rate like {@link #value}, but counts each attempt of a retried request. */
     public double errorRate() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.calls() / all.requests());
     }

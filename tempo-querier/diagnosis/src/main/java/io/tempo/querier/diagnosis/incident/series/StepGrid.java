@@ -109,7 +109,8 @@ public record StepGrid(long firstSecond, int coarseSteps, int stepSeconds, int s
     }
 
     /**
-     * As {@link #seconds}, without coarse steps at the ends, which a fault may have barely touched.
+     * Returns the {@link #seconds} without coarse steps at the ends, which a fault may have barely
+     * touched.
      */
     public long certainSeconds(int from, int to) {
         return Math.max(
