@@ -61,7 +61,7 @@ final class Server {
         Runtime.getRuntime()
                 .addShutdownHook(
                         Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process, companion)));
-        StopSignals.areSuccess();
+        StopSignals.exitWithSuccess();
         process.watchHeap(Server::stalled);
         HealthFile.ofImage().ifPresent(file -> file.write(HealthTarget.of(loaded.config(), process)));
         process.started();

@@ -24,7 +24,7 @@ final class StopSignals {
      * called by reflection because the compiler's warning about it cannot be suppressed. Without
      * that class the exit codes stay the JVM's.
      */
-    static void areSuccess() {
+    static void exitWithSuccess() {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");

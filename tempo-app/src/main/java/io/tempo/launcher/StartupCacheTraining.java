@@ -30,7 +30,7 @@ final class StartupCacheTraining {
             """;
 
     /** The timeout of each step, far more than any should take. */
-    private static final long PATIENCE_SECONDS = 300;
+    private static final long STEP_TIMEOUT_SECONDS = 300;
 
     private final StartupCache cache;
     private final List<String> options;
@@ -135,7 +135,8 @@ final class StartupCacheTraining {
             long began = System.nanoTime();
             while (!queries.isReady()) {
                 if (server.waitFor(100, TimeUnit.MILLISECONDS)
-                        || System.nanoTime() - began > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
+                        || System.nanoTime() - began
+                                > TimeUnit.SECONDS.toNanos(STEP_TIMEOUT_SECONDS)) {
                     throw failed("the server did not start");
                 }
             }
@@ -177,7 +178,7 @@ final class StartupCacheTraining {
     }
 
     private void await(Process process, String name) throws IOException, InterruptedException {
-        if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process.waitFor(STEP_TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
             process.destroyForcibly();
             throw failed(name + " failed");
         }

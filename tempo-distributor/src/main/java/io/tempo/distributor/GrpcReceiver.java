@@ -24,17 +24,17 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     private static final Logger log = LoggerFactory.getLogger(GrpcReceiver.class);
 
     private final String limitKey;
-    private final ReceiverEndpoint inlet;
+    private final ReceiverEndpoint receiverEndpoint;
     private final Executor workers;
 
     GrpcReceiver(
             ReceiverSpec.Grpc receiver,
-            ReceiverEndpoint inlet,
+            ReceiverEndpoint receiverEndpoint,
             MemoryAccount budget,
             Executor workers) {
         super(budget, receiver.server().maxRecvMsgSizeBytes());
         this.limitKey = receiver.key() + ".max_recv_msg_size_mib";
-        this.inlet = inlet;
+        this.receiverEndpoint = receiverEndpoint;
         this.workers = workers;
     }
 
@@ -46,13 +46,13 @@ final class GrpcReceiver extends RawUnaryGrpcService {
 
     @Override
     protected void admit(MemoryAccount messages) throws RequestException {
-        inlet.checkRoom(messages);
+        receiverEndpoint.checkRoom(messages);
     }
 
     @Override
     protected HttpResponse refuse(Throwable failure) {
         Throwable named = RequestException.namingLimit(failure, limitKey);
-        return failure(inlet.failed(RequestException.of(named, log)));
+        return failure(receiverEndpoint.failed(RequestException.of(named, log)));
     }
 
     private byte[] ingest(ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
@@ -60,8 +60,8 @@ final class GrpcReceiver extends RawUnaryGrpcService {
             var tenant = Requester.of(ctx).tenant();
             unframe(request, message);
             Receipt receipt =
-                    inlet.ingest(tenant, message.bytes(), message.length(), message::acquire);
-            return inlet.format().accepted(receipt.withoutWarning()).body();
+                    receiverEndpoint.ingest(tenant, message.bytes(), message.length(), message::acquire);
+            return receiverEndpoint.format().accepted(receipt.withoutWarning()).body();
         } catch (RequestException e) {
             throw new CompletionException(e);
         }

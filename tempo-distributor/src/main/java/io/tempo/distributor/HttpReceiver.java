@@ -44,7 +44,7 @@ final class HttpReceiver implements HttpService {
     private final List<ReceiverSpec.HttpFormat> formats;
 
     /** One endpoint for each format. */
-    private final List<ReceiverEndpoint> inlets;
+    private final List<ReceiverEndpoint> receiverEndpoints;
 
     private final MemoryAccount budget;
     private final Executor workers;
@@ -58,7 +58,7 @@ final class HttpReceiver implements HttpService {
         this.config = receiver.server();
         this.limitKey = receiver.key() + ".max_request_body_size";
         this.formats = receiver.formats();
-        this.inlets =
+        this.receiverEndpoints =
                 formats.stream()
                         .map(f ->
                                 new ReceiverEndpoint(
@@ -76,8 +76,8 @@ final class HttpReceiver implements HttpService {
                     "spans are sent by POST, not " + request.method());
         }
         boolean isPush = !request.isEmpty(); // otherwise a health check
-        ReceiverEndpoint inlet = inlet(request);
-        if (inlet == null) {
+        ReceiverEndpoint receiverEndpoint = receiverEndpoint(request);
+        if (receiverEndpoint == null) {
             String known =
                     formats.stream()
                             .map(ReceiverSpec.HttpFormat::mediaType)
@@ -85,37 +85,41 @@ final class HttpReceiver implements HttpService {
             String reason =
                     "unsupported Content-Type " + request.contentType() + ": expected " + known;
             if (isPush) {
-                inlets.getFirst().failed(reason);
+                receiverEndpoints.getFirst().failed(reason);
             }
             return PlainTextResponses.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
         }
-        WireFormat format = inlet.format();
+        WireFormat format = receiverEndpoint.format();
         try {
-            inlet.checkRoom(budget);
+            receiverEndpoint.checkRoom(budget);
         } catch (RequestException e) {
             return refuse(e, format);
         }
         boolean warns = request.headers().contains("x-tempo-warnings");
         return HttpResponse.of(
                 read(ctx, request)
-                        .thenApplyAsync(body -> ingest(ctx, request, body, inlet), workers)
+                        .thenApplyAsync(
+                                body -> ingest(ctx, request, body, receiverEndpoint), workers)
                         .thenApply(receipt -> warns ? receipt : receipt.withoutWarning())
                         .handle((receipt, failure) ->
                                 failure == null
                                         ? respond(format.accepted(receipt), null)
-                                        : refuse(refusal(failure, inlet, isPush), format)));
+                                        : refuse(
+                                                refusal(failure, receiverEndpoint, isPush),
+                                                format)));
     }
 
-    private RequestException refusal(Throwable failure, ReceiverEndpoint inlet, boolean isPush) {
+    private RequestException refusal(
+            Throwable failure, ReceiverEndpoint receiverEndpoint, boolean isPush) {
         RequestException refusal =
                 RequestException.of(RequestException.namingLimit(failure, limitKey), log);
-        return isPush ? inlet.failed(refusal) : refusal;
+        return isPush ? receiverEndpoint.failed(refusal) : refusal;
     }
 
-    private ReceiverEndpoint inlet(HttpRequest request) {
+    private ReceiverEndpoint receiverEndpoint(HttpRequest request) {
         for (int i = 0; i < formats.size(); i++) {
             if (formats.get(i).matches(request.headers())) {
-                return inlets.get(i);
+                return receiverEndpoints.get(i);
             }
         }
         return null;
@@ -137,7 +141,7 @@ final class HttpReceiver implements HttpService {
             ServiceRequestContext ctx,
             HttpRequest request,
             RequestBody body,
-            ReceiverEndpoint inlet) {
+            ReceiverEndpoint receiverEndpoint) {
         try (body) {
             String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "");
             if (!BodyDecoder.supports(encoding)) {
@@ -146,7 +150,7 @@ final class HttpReceiver implements HttpService {
             }
             var tenant = Requester.of(ctx).tenant();
             BodyDecoder.decode(body, encoding, config.maxBodyBytes());
-            return inlet.ingest(tenant, body.bytes(), body.length(), body::acquire);
+            return receiverEndpoint.ingest(tenant, body.bytes(), body.length(), body::acquire);
         } catch (RequestException e) {
             throw new CompletionException(e);
         }

@@ -82,7 +82,7 @@ final class KafkaBacklog {
     }
 
     private final RateLimitedLogger warnings = new RateLimitedLogger(KafkaReceiver.class);
-    private final ReceiverEndpoint inlet;
+    private final ReceiverEndpoint receiverEndpoint;
     private final Executor workers;
     private final LongSupplier nanoClock;
     private long bytes;
@@ -90,10 +90,10 @@ final class KafkaBacklog {
     /** Tenants take turns: the one that was served last is last. */
     private final LinkedHashMap<TenantId, Queue> queues = new LinkedHashMap<>();
 
-    KafkaBacklog(ReceiverEndpoint inlet, Executor workers, LongSupplier nanoClock) {
+    KafkaBacklog(ReceiverEndpoint receiverEndpoint, Executor workers, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.workers = workers;
-        this.inlet = inlet;
+        this.receiverEndpoint = receiverEndpoint;
     }
 
     /** Adds a record, whose request is a well-formed message. */
@@ -178,7 +178,10 @@ final class KafkaBacklog {
             return attempts;
         }
         // After a refusal, one record finds out whether the limit has cleared.
-        long room = queue.failures > 0 ? 0 : Math.min(CONCURRENT_BYTES, inlet.allowance(tenant));
+        long room =
+                queue.failures > 0
+                        ? 0
+                        : Math.min(CONCURRENT_BYTES, receiverEndpoint.allowance(tenant));
         for (Entry entry : queue.entries) {
             room -= entry.request.length();
             if (!attempts.isEmpty() && (room < 0 || attempts.size() == CONCURRENT_RECORDS)) {
@@ -219,7 +222,7 @@ final class KafkaBacklog {
     private boolean attempt(TenantId tenant, Entry entry) {
         try {
             if (entry.push.isEmpty()) {
-                entry.push = Optional.of(inlet.receive(tenant, entry.request));
+                entry.push = Optional.of(receiverEndpoint.receive(tenant, entry.request));
             }
             entry.push.get().attempt();
             return true;

@@ -88,7 +88,7 @@ final class KafkaReceiver implements AutoCloseable {
     private final Map<String, Object> settings;
     private final KafkaTopics topics;
     private final KafkaTenants tenants;
-    private final ReceiverEndpoint inlet;
+    private final ReceiverEndpoint receiverEndpoint;
     private final Executor workers;
     private final Environment environment;
     private final InitialOffsets initialOffsets;
@@ -120,7 +120,7 @@ final class KafkaReceiver implements AutoCloseable {
             String key,
             KafkaReceiverConfig config,
             KafkaTenants tenants,
-            ReceiverEndpoint inlet,
+            ReceiverEndpoint receiverEndpoint,
             Executor workers,
             Environment environment)
             throws IOException {
@@ -128,14 +128,14 @@ final class KafkaReceiver implements AutoCloseable {
         this.settings = KafkaReceiverSettings.of(key, config);
         this.topics = new KafkaTopics(key, config);
         this.tenants = tenants;
-        this.inlet = inlet;
+        this.receiverEndpoint = receiverEndpoint;
         this.workers = workers;
         this.environment = environment;
         initialOffsets = new InitialOffsets(config.initialOffset());
         usesEpochs = config.useLeaderEpoch();
-        deletedRecords = inlet.metrics().droppedRecords("deleted");
-        truncatedRecords = inlet.metrics().droppedRecords("truncated");
-        outcomes = inlet.metrics().addTask("kafka-receiver");
+        deletedRecords = receiverEndpoint.metrics().droppedRecords("deleted");
+        truncatedRecords = receiverEndpoint.metrics().droppedRecords("truncated");
+        outcomes = receiverEndpoint.metrics().addTask("kafka-receiver");
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().unstarted(this::run);
     }
 
@@ -223,7 +223,7 @@ final class KafkaReceiver implements AutoCloseable {
 
         private final Consumer<byte[], byte[]> consumer;
         private final KafkaBacklog backlog =
-                new KafkaBacklog(inlet, workers, environment.nanoClock());
+                new KafkaBacklog(receiverEndpoint, workers, environment.nanoClock());
         private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
 
         /** Lacks the new partitions whose beginning is still being looked up. */
@@ -340,13 +340,15 @@ final class KafkaReceiver implements AutoCloseable {
             try {
                 TenantId owner = tenant.orElseGet(() -> tenants.of(header)); // throws the reason
                 WireFormat.OtlpRequest request =
-                        inlet.format().toOtlp(value, value.length, OtlpAssembler.Memory.UNLIMITED);
+                        receiverEndpoint
+                                .format()
+                                .toOtlp(value, value.length, OtlpAssembler.Memory.UNLIMITED);
                 // Here the error can name the offset.
                 OtlpScanner.scan(request.bytes(), 0, request.length());
                 backlog.add(owner, partition, taken.get(), request);
             } catch (RequestException | OtlpException | IllegalArgumentException e) {
                 taken.get().skip();
-                inlet.dropped(
+                receiverEndpoint.dropped(
                         "skipped offset %d of %s: %s"
                                 .formatted(record.offset(), partition, e.getMessage()));
             }

@@ -139,10 +139,10 @@ public final class Receivers implements AutoCloseable {
     }
 
     private void addMethod(ReceiverSpec.Grpc grpc, ServerBuilder builder) {
-        ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, grpc, "grpc", grpc.wire(), waiting);
+        ReceiverEndpoint receiverEndpoint = new ReceiverEndpoint(distributor, grpc, "grpc", grpc.wire(), waiting);
         builder.service(
                 grpc.method(),
-                new GrpcReceiver(grpc, inlet, budget, workers).decorate(RoutePermission.WRITE));
+                new GrpcReceiver(grpc, receiverEndpoint, budget, workers).decorate(RoutePermission.WRITE));
     }
 
     private void listen(ReceiverSpec receiver, ServerBuilder builder, boolean hasOtherPaths)
@@ -168,8 +168,8 @@ public final class Receivers implements AutoCloseable {
     private void start(ReceiverSpec.Udp udp, boolean multitenancy) throws IOException {
         Optional<TenantId> tenant = tenant(udp, udp.socket().tenant(), multitenancy);
         if (tenant.isPresent()) {
-            ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, udp, udp.transport(), udp.wire(), waiting);
-            UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), inlet, budget);
+            ReceiverEndpoint receiverEndpoint = new ReceiverEndpoint(distributor, udp, udp.transport(), udp.wire(), waiting);
+            UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), receiverEndpoint, budget);
             others.add(receiver);
             ports.put(udp.name(), receiver.address().getPort());
             udpAddresses.add(receiver.address());
@@ -181,9 +181,9 @@ public final class Receivers implements AutoCloseable {
                 new KafkaTenants(
                         kafka.key(), kafka.consumer(), multitenancy, gate.requiresTokens());
         if (!tenants.isEmpty()) {
-            ReceiverEndpoint inlet = new ReceiverEndpoint(distributor, kafka, "kafka", kafka.wire(), waiting);
+            ReceiverEndpoint receiverEndpoint = new ReceiverEndpoint(distributor, kafka, "kafka", kafka.wire(), waiting);
             KafkaReceiver.Environment real = KafkaReceiver.Environment.REAL;
-            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet, workers, real).start());
+            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, receiverEndpoint, workers, real).start());
         }
     }
 

@@ -39,7 +39,7 @@ final class UdpReceiver implements AutoCloseable {
 
     private final ReceiversConfig.Udp config;
     private final TenantId tenant;
-    private final ReceiverEndpoint inlet;
+    private final ReceiverEndpoint receiverEndpoint;
     private final MemoryAccount budget;
     private final AtomicLong queuedBytes = new AtomicLong();
     private final List<DatagramChannel> channels = new ArrayList<>();
@@ -54,12 +54,12 @@ final class UdpReceiver implements AutoCloseable {
     UdpReceiver(
             ReceiversConfig.Udp config,
             TenantId tenant,
-            ReceiverEndpoint inlet,
+            ReceiverEndpoint receiverEndpoint,
             MemoryAccount budget)
             throws IOException {
         this.config = config;
         this.tenant = tenant;
-        this.inlet = inlet;
+        this.receiverEndpoint = receiverEndpoint;
         this.budget = budget;
         InetSocketAddress address = ListenAddress.of(config.endpoint());
         channels.add(bind(config, address));
@@ -123,7 +123,7 @@ final class UdpReceiver implements AutoCloseable {
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException e) {
-                inlet.dropped("receiving a datagram failed: " + e.getMessage());
+                receiverEndpoint.dropped("receiving a datagram failed: " + e.getMessage());
             }
         }
     }
@@ -131,12 +131,12 @@ final class UdpReceiver implements AutoCloseable {
     private void enqueue(ByteBuffer datagram) {
         int length = datagram.remaining();
         if (length > config.maxPacketSize()) {
-            inlet.dropped("a datagram of " + length + " bytes exceeds max_packet_size");
+            receiverEndpoint.dropped("a datagram of " + length + " bytes exceeds max_packet_size");
             return;
         }
         // A throttled queue must leave memory for the other receivers.
         if (!budget.tryAcquireShare(length, queuedBytes.get(), 1)) {
-            inlet.dropped(
+            receiverEndpoint.dropped(
                     "the memory for request bodies is used up; raise the heap (-Xmx) if this"
                             + " happens often");
             return;
@@ -148,16 +148,17 @@ final class UdpReceiver implements AutoCloseable {
             workers.execute(() -> store(message));
         } catch (RejectedExecutionException full) {
             release(length);
-            inlet.dropped("the queue of datagrams is full; raise queue_size or workers");
+            receiverEndpoint.dropped("the queue of datagrams is full; raise queue_size or workers");
         }
     }
 
     private void store(byte[] message) {
         try {
             // The size of a datagram bounds its conversion.
-            inlet.ingest(tenant, message, message.length, OtlpAssembler.Memory.UNLIMITED);
+            receiverEndpoint.ingest(
+                    tenant, message, message.length, OtlpAssembler.Memory.UNLIMITED);
         } catch (RequestException logged) {
-            inlet.failed(logged.getMessage()); // there is no way to answer
+            receiverEndpoint.failed(logged.getMessage()); // there is no way to answer
         } catch (RuntimeException e) {
             log.error("storing the spans of a UDP datagram failed", e);
         } finally {

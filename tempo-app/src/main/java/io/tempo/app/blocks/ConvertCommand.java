@@ -106,7 +106,7 @@ final class ConvertCommand extends StorageCommand {
             checkColumns();
         }
         if (!destination.replace && storage.isIn(destination.folder)) {
-            throw wrong(
+            throw usageError(
                     "--to names the folder that the blocks are in, which would store their traces"
                             + " twice: use --replace");
         }
@@ -203,7 +203,7 @@ final class ConvertCommand extends StorageCommand {
         try {
             DedicatedColumns.validate(columns);
         } catch (IllegalArgumentException e) {
-            throw wrong("--dedicated-columns: " + Cells.clean(e.getMessage()));
+            throw usageError("--dedicated-columns: " + Cells.clean(e.getMessage()));
         }
         if (version == null) {
             return;

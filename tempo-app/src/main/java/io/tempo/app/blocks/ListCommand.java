@@ -56,7 +56,7 @@ final class ListCommand extends StorageCommand {
     private List<BlockSummary> summaries(CommandStorage storage)
             throws IOException, CommandFailedException {
         List<StoredBlock> blocks =
-                choice.live(storage, (block, why) -> notices.partial(leftOut(block, why)));
+                choice.live(storage, (block, why) -> notices.partial(omissionMessage(block, why)));
         choice.all(storage).stream().filter(StoredBlock::compacted).forEach(blocks::add);
         List<BlockSummary> found = Collections.synchronizedList(new ArrayList<>());
         Concurrently.forEach(
@@ -67,7 +67,7 @@ final class ListCommand extends StorageCommand {
                     try {
                         found.add(BlockSummary.read(block, storage.blocks(), damage::add));
                     } catch (IOException e) {
-                        damage.add(leftOut(block, e.getMessage()));
+                        damage.add(omissionMessage(block, e.getMessage()));
                     }
                     if (!damage.isEmpty() && !block.isDeleted(storage.blocks())) {
                         damage.forEach(notices::partial);
@@ -81,7 +81,7 @@ final class ListCommand extends StorageCommand {
         return sorted;
     }
 
-    private static String leftOut(StoredBlock block, String reason) {
+    private static String omissionMessage(StoredBlock block, String reason) {
         return "block " + block + " is left out: " + reason;
     }
 

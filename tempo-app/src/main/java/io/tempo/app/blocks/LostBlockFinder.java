@@ -27,7 +27,7 @@ import java.util.function.BiConsumer;
 record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
 
     /** An upload writes the meta within this time after the other files. */
-    private static final Duration PUBLISHING = Duration.ofSeconds(5);
+    private static final Duration MAX_PUBLISH_DELAY = Duration.ofSeconds(5);
 
     private static final int SAMPLED_TRACES = 16;
 
@@ -58,7 +58,7 @@ record LostBlockFinder(BlockStore store, TenantId tenant, TenantBlocks blocks) {
             }
         }
         if (!unpublished.isEmpty()) {
-            Uninterruptibles.sleepUninterruptibly(PUBLISHING);
+            Uninterruptibles.sleepUninterruptibly(MAX_PUBLISH_DELAY);
         }
         for (UUID id : unpublished) {
             if (lacksMeta(id)) {

@@ -56,7 +56,7 @@ abstract class StorageCommand implements Callable<Integer> {
     }
 
     /** Creates the exception for an invalid command line. */
-    final ParameterException wrong(String message) {
+    final ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 

@@ -43,7 +43,7 @@ import java.util.function.Consumer;
 /** The client with which commands call a server's HTTP API. */
 public final class TempoApiClient implements AutoCloseable {
 
-    private static final int LONGEST_MESSAGE = 2000;
+    private static final int MAX_MESSAGE_LENGTH = 2000;
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     /**
@@ -53,7 +53,7 @@ public final class TempoApiClient implements AutoCloseable {
     private static final long MAX_RESPONSE_BYTES =
             Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 8);
 
-    private static final Duration SLOW = Duration.ofSeconds(3);
+    private static final Duration SLOW_QUERY_TIME = Duration.ofSeconds(3);
     private static final String NO_QUERIER = "no querier is connected";
     private static final String PORT_FORWARD =
             ". On Kubernetes, a query-frontend without a querier leaves its Service; reach it with:"
@@ -233,7 +233,7 @@ public final class TempoApiClient implements AutoCloseable {
         ids.forEach(id -> body.withArrayProperty("traceIds").add(id.toHex()));
         ApiRequest request =
                 new ApiRequest("api", "v2", "traces", "batch").with("log_records", "spans");
-        return traces(posting(body.toString()), request, MAX_RESPONSE_BYTES);
+        return traces(postRequest(body.toString()), request, MAX_RESPONSE_BYTES);
     }
 
     private TraceLookupResponse traces(
@@ -263,10 +263,10 @@ public final class TempoApiClient implements AutoCloseable {
      * @throws CommandFailedException as {@link #get}
      */
     public Answer post(ApiRequest request, String json) throws CommandFailedException {
-        return answer(send(posting(json), request));
+        return answer(send(postRequest(json), request));
     }
 
-    private HttpRequest.Builder posting(String json) {
+    private HttpRequest.Builder postRequest(String json) {
         return prototype
                 .copy()
                 .header("Content-Type", "application/json")
@@ -373,7 +373,7 @@ public final class TempoApiClient implements AutoCloseable {
     }
 
     private void explainIfSlow(Future<?> pending) throws ExecutionException, InterruptedException {
-        Duration patience = Comparators.min(SLOW, timeout.dividedBy(2));
+        Duration patience = Comparators.min(SLOW_QUERY_TIME, timeout.dividedBy(2));
         try {
             pending.get(patience.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException slow) {
@@ -465,11 +465,11 @@ public final class TempoApiClient implements AutoCloseable {
                     base + " did not respond within " + GoDuration.format(most));
         } catch (ExecutionException e) {
             // The JDK has no specific exception type for this failure.
-            if (why(e.getCause()).startsWith("body exceeds capacity")) {
+            if (describeFailure(e.getCause()).startsWith("body exceeds capacity")) {
                 throw ResponseTooLargeException.forHeap("the response");
             }
             throw new ServerUnavailableException(
-                    "request to " + base + " failed: " + why(e.getCause()));
+                    "request to " + base + " failed: " + describeFailure(e.getCause()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandFailedException("interrupted");
@@ -484,7 +484,7 @@ public final class TempoApiClient implements AutoCloseable {
     private String refusal(HttpResponse<byte[]> response) {
         String body = Cells.clean(reason(response).strip());
         String message =
-                body.length() <= LONGEST_MESSAGE ? body : body.substring(0, LONGEST_MESSAGE) + "…";
+                body.length() <= MAX_MESSAGE_LENGTH ? body : body.substring(0, MAX_MESSAGE_LENGTH) + "…";
         return base
                 + " answered "
                 + response.statusCode()
@@ -520,7 +520,7 @@ public final class TempoApiClient implements AutoCloseable {
         return text(response);
     }
 
-    private static String why(Throwable failure) {
+    private static String describeFailure(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof UnresolvedAddressException) {
                 return "unknown host";

@@ -78,7 +78,7 @@ final class ConfigMismatchDetector {
         List<ClusterProblem> problems = new ArrayList<>();
         for (Rule rule : RULES) {
             List<Group> groups = groups(view, rule);
-            if (groups.size() > 1 && !isExcused(view, rule, groups)) {
+            if (groups.size() > 1 && !isExpectedMismatch(view, rule, groups)) {
                 Group odd = groups.getLast();
                 List<InstanceStatus> smallest =
                         groups.stream()
@@ -124,7 +124,7 @@ final class ConfigMismatchDetector {
                 .toList();
     }
 
-    private static boolean isExcused(ClusterView view, Rule rule, List<Group> groups) {
+    private static boolean isExpectedMismatch(ClusterView view, Rule rule, List<Group> groups) {
         return switch (rule.subject) {
             case POLL -> isShortestOnFrontends(groups);
             // If the topic's names differ too, report only that.

@@ -24,18 +24,18 @@ final class FailureRateCheck {
      * How long failures must persist. It is under a minute, so that a task that runs each minute is
      * reported at its second failure.
      */
-    private static final Duration LASTING = Duration.ofSeconds(50);
+    private static final Duration MIN_FAILURE_DURATION = Duration.ofSeconds(50);
 
     /** Failed requests that are further apart are unrelated, even without a success in between. */
-    private static final Duration UNRELATED = Duration.ofMinutes(5);
+    private static final Duration MAX_FAILURE_GAP = Duration.ofMinutes(5);
 
-    private static final double FAILED_QUERIES = 0.05;
+    private static final double FAILED_QUERY_SHARE = 0.05;
 
     /**
      * The share of pushes that must fail. It is high, because one misconfigured sender is not the
      * cluster's problem.
      */
-    private static final double REFUSED_PUSHES = 0.5;
+    private static final double REFUSED_PUSH_SHARE = 0.5;
 
     /** Tasks whose failures are ignored: alerts affect no spans, and have their own status page. */
     private static final Set<String> IGNORED_TASKS = Set.of("incident-alerts", "incident-search");
@@ -63,7 +63,7 @@ final class FailureRateCheck {
                 last = now;
             }
             counts = current;
-            return last.minus(first).compareTo(LASTING) >= 0;
+            return last.minus(first).compareTo(MIN_FAILURE_DURATION) >= 0;
         }
     }
 
@@ -90,9 +90,9 @@ final class FailureRateCheck {
     void check(Requests old, Duration now, Map<Kind, String> found) {
         OutcomeCounter queries = OutcomeCounter.ofQueries(process);
         OutcomeCounter pushes = OutcomeCounter.ofPushes(process);
-        share(queries, old.queries, FAILED_QUERIES, now)
+        share(queries, old.queries, FAILED_QUERY_SHARE, now)
                 .ifPresent(text -> found.put(Kind.FAILING_QUERIES, text));
-        share(pushes, old.pushes, REFUSED_PUSHES, now)
+        share(pushes, old.pushes, REFUSED_PUSH_SHARE, now)
                 .ifPresent(text -> found.putIfAbsent(Kind.REFUSED_SPANS, text));
 
         List<OutcomeCounter> tasks = OutcomeCounter.failingTasks(process);
@@ -118,7 +118,8 @@ final class FailureRateCheck {
         long all = failed + counts.succeeded() - old.succeeded();
         if (failed == 0) {
             Streak streak = streaks.get(work);
-            if (streak != null && (all > 0 || now.minus(streak.last).compareTo(UNRELATED) > 0)) {
+            if (streak != null
+                    && (all > 0 || now.minus(streak.last).compareTo(MAX_FAILURE_GAP) > 0)) {
                 streaks.remove(work);
             }
             return Optional.empty();

@@ -30,7 +30,7 @@ final class ProblemDetector {
     private static final long STARTING_SECONDS = 30 * 60;
 
     /** Problems of these kinds in these components make queries fail. */
-    private static final Set<String> OUTAGES =
+    private static final Set<String> OUTAGE_KINDS =
             Set.of(
                     "kafka",
                     "bucket",
@@ -45,7 +45,7 @@ final class ProblemDetector {
             Set.of("kafka", "storage", "all", "query-frontend", "querier", "live-store");
 
     /** Maps a component to the component without which it is unready. */
-    private static final Map<Target, Target> NEEDS =
+    private static final Map<Target, Target> DEPENDENCY_OF =
             Map.of(
                     Target.QUERY_FRONTEND,
                     Target.QUERIER,
@@ -87,7 +87,8 @@ final class ProblemDetector {
         long seconds = view.silentSeconds().get(target);
         boolean isAwaited =
                 view.instances().stream()
-                        .anyMatch(one -> isUnready(one) && NEEDS.get(one.target()) == target);
+                        .anyMatch(
+                                one -> isUnready(one) && DEPENDENCY_OF.get(one.target()) == target);
         if (seconds >= MISSING_SECONDS || isAwaited) {
             found.add(
                     new ClusterProblem(
@@ -226,7 +227,9 @@ final class ProblemDetector {
         boolean bucket = outages.ofBucket();
         boolean isCutOff = (kafka && one.has(Kind.KAFKA)) || (bucket && one.has(Kind.BUCKET));
         boolean isOut = isCutOff || isUnready(one) || one.report().getStarting();
-        boolean waits = NEEDS.containsKey(one.target()) && isBlamed(NEEDS.get(one.target()));
+        boolean waits =
+                DEPENDENCY_OF.containsKey(one.target())
+                        && isBlamed(DEPENDENCY_OF.get(one.target()));
         return switch (kind) {
             case UNREADY -> isCutOff || waits || (bucket && one.target() == Target.BACKEND_WORKER);
             case FAILING_TASK -> isOut || bucket || waits;
@@ -242,7 +245,7 @@ final class ProblemDetector {
     }
 
     private static boolean failsQueries(ClusterProblem problem) {
-        return OUTAGES.contains(problem.kind())
+        return OUTAGE_KINDS.contains(problem.kind())
                 && !Collections.disjoint(problem.components(), READ_PATH);
     }
 

@@ -18,7 +18,7 @@ public final class ProblemHistory {
      * A problem that returns within this time resumes its entry, so a flapping problem is listed
      * once.
      */
-    private static final long RESUMED_SECONDS = 120;
+    private static final long RESUME_WINDOW_SECONDS = 120;
 
     /** For how long the symptoms of a problem stay in the reports after its end. */
     private static final long AFTERMATH_SECONDS = 75;
@@ -69,7 +69,7 @@ public final class ProblemHistory {
     private Instant resume(ClusterProblem problem, long seconds, Instant now) {
         for (int i = 0; i < ended.size(); i++) {
             Entry before = ended.get(i);
-            if (seconds - before.seconds <= RESUMED_SECONDS
+            if (seconds - before.seconds <= RESUME_WINDOW_SECONDS
                     && before.problem.kind().equals(problem.kind())
                     && !Collections.disjoint(before.problem.components(), problem.components())) {
                 return ended.remove(i).since;

@@ -22,7 +22,7 @@ public final class ReceivedStatusReports {
     static final int MAX_INSTANCES = 1000;
 
     private static final long LOST_SECONDS = 20;
-    private static final long KEPT_SECONDS = 15 * 60;
+    private static final long RETENTION_SECONDS = 15 * 60;
     private static final long STABLE_SECONDS = 120;
     private static final int REPEATED_CRASHES = 3;
 
@@ -119,7 +119,7 @@ public final class ReceivedStatusReports {
      * later scale-down would make them count as lost again.
      */
     public synchronized void expire(long now) {
-        entries.values().removeIf(entry -> now - entry.last > KEPT_SECONDS);
+        entries.values().removeIf(entry -> now - entry.last > RETENTION_SECONDS);
         entries.forEach((key, entry) -> {
             if (entry.state(now) != State.LOST || entry.isReplaced) {
                 return;
@@ -155,7 +155,7 @@ public final class ReceivedStatusReports {
             if (state == State.REPORTING && key.target != Target.QUERIER) {
                 unreported.stream().filter(key::names).forEach(all::remove);
             }
-            if (state == State.REPORTING || !(entry.isReplaced || isSucceeded(key, unreported))) {
+            if (state == State.REPORTING || !(entry.isReplaced || hasSuccessor(key, unreported))) {
                 all.add(
                         new InstanceStatus(
                                 key.target,
@@ -180,7 +180,7 @@ public final class ReceivedStatusReports {
     /**
      * Returns whether a non-reporting instance now has this instance's name, as after a downgrade.
      */
-    private static boolean isSucceeded(Key key, List<InstanceStatus> unreported) {
+    private static boolean hasSuccessor(Key key, List<InstanceStatus> unreported) {
         return unreported.stream().anyMatch(key::names);
     }
 }

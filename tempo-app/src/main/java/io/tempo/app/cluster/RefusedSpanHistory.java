@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 public final class RefusedSpanHistory {
 
     private static final int MAX_TENANTS = 2000;
-    private static final Duration KEPT = Duration.ofDays(1);
+    private static final Duration RETENTION = Duration.ofDays(1);
 
     /** Refusals with a longer pause between them begin a new period. */
-    private static final Duration PAUSE = Duration.ofMinutes(5);
+    private static final Duration MAX_GAP = Duration.ofMinutes(5);
 
     private record Period(TenantRefusal refusal, Instant since, Instant until) {
 
@@ -38,7 +38,7 @@ public final class RefusedSpanHistory {
          * of the refusals.
          */
         Period extendedBy(Period next) {
-            if (next.until.isAfter(until.plus(PAUSE))) {
+            if (next.until.isAfter(until.plus(MAX_GAP))) {
                 return next;
             }
             boolean isPeak =
@@ -97,6 +97,6 @@ public final class RefusedSpanHistory {
         return tenants.stream()
                 .map(tenant -> periods.getIfPresent(tenant.value()))
                 .filter(period ->
-                        period != null && !clock.instant().isAfter(period.until.plus(KEPT)));
+                        period != null && !clock.instant().isAfter(period.until.plus(RETENTION)));
     }
 }

@@ -39,7 +39,7 @@ public final class StatusReportBuilder {
     public static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private static final Duration RATE_WINDOW = Duration.ofMinutes(1);
-    private static final Duration LOSS_SHOWN = Duration.ofMinutes(15);
+    private static final Duration LOSS_REPORT_DURATION = Duration.ofMinutes(15);
 
     /**
      * The window for counting refusals. It is short, so that the receiver sees when they have
@@ -52,7 +52,7 @@ public final class StatusReportBuilder {
 
     private static final int TOP_SERVICES = 20;
     private static final int MAX_DETAIL_LENGTH = 400;
-    private static final double FULL = 0.85;
+    private static final double NEARLY_FULL_SHARE = 0.85;
     private static final Duration LONG_OUTAGE = Duration.ofSeconds(30);
 
     /**
@@ -391,7 +391,7 @@ public final class StatusReportBuilder {
             double count = meters.sum(loss.counter, loss.labels);
             Optional<Duration> age =
                     losses.computeIfAbsent(loss, _ -> new LastIncrease()).age(count, uptime);
-            if (age.isPresent() && age.get().compareTo(LOSS_SHOWN) < 0) {
+            if (age.isPresent() && age.get().compareTo(LOSS_REPORT_DURATION) < 0) {
                 found.putIfAbsent(loss.kind, loss.text.formatted(Math.round(count)));
             }
         }
@@ -419,11 +419,11 @@ public final class StatusReportBuilder {
         double memory =
                 meters.max("tempo_live_store_memory_bytes")
                         / meters.max("tempo_live_store_memory_limit_bytes");
-        if (memory > FULL) {
+        if (memory > NEARLY_FULL_SHARE) {
             found.put(Kind.MEMORY, Math.round(100 * memory) + "% used");
         }
         double disk = meters.max("tempo_disk_used_ratio");
-        if (disk > FULL) {
+        if (disk > NEARLY_FULL_SHARE) {
             found.put(Kind.DISK, Math.round(100 * disk) + "% used");
         }
         long held = Math.round(meters.sum("tempodb_retention_held_blocks"));
@@ -445,7 +445,7 @@ public final class StatusReportBuilder {
     /** Checks the scaling conditions in the column "Scale it when" of {@code docs/kafka.md}. */
     private void checkCapacity(InstanceReport.Builder report, Map<Kind, String> found) {
         String busy =
-                report.getCpuCores() > FULL * report.getCpuLimitCores()
+                report.getCpuCores() > NEARLY_FULL_SHARE * report.getCpuLimitCores()
                         ? "its CPU is saturated"
                         : "";
         String reason =

@@ -116,11 +116,11 @@ public final class ExportCommand implements Callable<Integer> {
         try {
             if (storage.isGiven()) {
                 try (CommandStorage opened = storage.open()) {
-                    return write(stored(opened, text, range), chosen);
+                    return write(storageSource(opened, text, range), chosen);
                 }
             }
             try (TempoApiClient api = connection.open()) {
-                return write(served(api, text, range), chosen);
+                return write(serverSource(api, text, range), chosen);
             }
         } catch (IOException e) {
             if (StandardOutput.isClosedPipe(e)) {
@@ -140,24 +140,26 @@ public final class ExportCommand implements Callable<Integer> {
         Format chosen =
                 switch (format) {
                     case null ->
-                            fileIs("parquet(\\.gz)?")
+                            fileNameEndsWith("parquet(\\.gz)?")
                                     ? Format.PARQUET
-                                    : fileIs("csv(\\.gz)?") ? Format.CSV : Format.OTLP_JSON;
+                                    : fileNameEndsWith("csv(\\.gz)?")
+                                            ? Format.CSV
+                                            : Format.OTLP_JSON;
                     case "otlp-json" -> Format.OTLP_JSON;
                     case "parquet" -> Format.PARQUET;
                     case "csv" -> Format.CSV;
                     default ->
-                            throw wrong(
+                            throw usageError(
                                     "--format takes otlp-json, parquet or csv: got "
                                             + Cells.clean(format));
                 };
         if (chosen == Format.PARQUET && file == null) {
-            throw wrong("--format parquet needs a file: add --output spans.parquet");
+            throw usageError("--format parquet needs a file: add --output spans.parquet");
         }
         return chosen;
     }
 
-    private boolean fileIs(String extension) {
+    private boolean fileNameEndsWith(String extension) {
         return file != null && file.toString().matches("(?is).*\\." + extension);
     }
 
@@ -172,14 +174,14 @@ public final class ExportCommand implements Callable<Integer> {
             if (!argument.matches("\\p{XDigit}{1,32}")
                     && !argument.equals(LastTraceSelector.NAME)) {
                 if (selection.size() > 1 || argument.isBlank()) {
-                    throw wrong(
+                    throw usageError(
                             "expected one query, in quotes, or trace IDs of up to 32 hex digits:"
                                     + " got '"
                                     + Cells.clean(argument)
                                     + "'");
                 }
                 if (CommandLineQuery.isMetrics(argument)) {
-                    throw wrong("this is a metrics query: run it with 'tempo query metrics'");
+                    throw usageError("this is a metrics query: run it with 'tempo query metrics'");
                 }
                 return Optional.of(argument);
             }
@@ -187,14 +189,15 @@ public final class ExportCommand implements Callable<Integer> {
         return selection.isEmpty() ? Optional.of("{ }") : Optional.empty();
     }
 
-    private ExportSource served(TempoApiClient api, Optional<String> text, Range<Instant> range)
+    private ExportSource serverSource(
+            TempoApiClient api, Optional<String> text, Range<Instant> range)
             throws CommandFailedException {
         if (text.isEmpty()) {
             for (String argument : selection) {
                 ids.add(TraceId.fromHex(TraceArgumentResolver.idOf(argument, api, notices)));
             }
         } else {
-            CommandLineQuery.Meant meant =
+            CommandLineQuery.Interpretation meant =
                     CommandLineQuery.interpreted(text.get(), TimeRange.holding(range), api);
             meant.notes().forEach(notices::note);
             if (meant.traceId().isEmpty()) {
@@ -205,10 +208,11 @@ public final class ExportCommand implements Callable<Integer> {
         return new ServerTraceFetcher(api, ids, notices);
     }
 
-    private ExportSource stored(CommandStorage opened, Optional<String> text, Range<Instant> range)
+    private ExportSource storageSource(
+            CommandStorage opened, Optional<String> text, Range<Instant> range)
             throws IOException, CommandFailedException {
         if (selection.contains(LastTraceSelector.NAME)) {
-            throw wrong("'last' needs a server, since storage lacks the newest traces");
+            throw usageError("'last' needs a server, since storage lacks the newest traces");
         }
         StorageTraceSource stored =
                 StorageTraceSource.of(
@@ -293,7 +297,9 @@ public final class ExportCommand implements Callable<Integer> {
         try (OutputStream plain = destination.open();
                 OutputStream out =
                         new BufferedOutputStream(
-                                fileIs("gz") ? new GZIPOutputStream(plain, BUFFER_BYTES) : plain,
+                                fileNameEndsWith("gz")
+                                        ? new GZIPOutputStream(plain, BUFFER_BYTES)
+                                        : plain,
                                 BUFFER_BYTES);
                 CountingTraceOutput output =
                         new CountingTraceOutput(
@@ -314,7 +320,7 @@ public final class ExportCommand implements Callable<Integer> {
         return notices.isPartial() ? ExitCodes.FAILURE : ExitCodes.SUCCESS;
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

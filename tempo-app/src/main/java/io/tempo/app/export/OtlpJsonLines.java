@@ -15,7 +15,7 @@ import java.io.OutputStream;
 final class OtlpJsonLines implements TraceOutput {
 
     /** The collector's receiver for such files cuts lines that are longer than 1 MiB. */
-    private static final int LONGEST_LINE = 1_000_000;
+    private static final int MAX_LINE_BYTES = 1_000_000;
 
     private static final int MAX_SPANS = 1000;
 
@@ -37,7 +37,7 @@ final class OtlpJsonLines implements TraceOutput {
 
     private void write(SpanColumns columns, int[] spans, int from, int count) throws IOException {
         byte[] json = OtlpJsonWriter.toJson(TraceEncoder.encode(columns, spans, from, count));
-        if (json.length > LONGEST_LINE && count > 1) {
+        if (json.length > MAX_LINE_BYTES && count > 1) {
             write(columns, spans, from, count / 2);
             write(columns, spans, from + count / 2, count - count / 2);
         } else {

@@ -36,7 +36,7 @@ import java.util.concurrent.Future;
 final class ServerTraceFetcher implements ExportSource {
 
     /** The number of concurrent requests when traces are fetched one by one. */
-    private static final int REQUESTS = 4;
+    private static final int CONCURRENT_REQUESTS = 4;
 
     private static final int FIRST_BATCH = 128;
     private static final int MAX_BATCH = 1000;
@@ -104,7 +104,7 @@ final class ServerTraceFetcher implements ExportSource {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 for (TraceId id : batch) {
-                    if (asked.size() == REQUESTS) {
+                    if (asked.size() == CONCURRENT_REQUESTS) {
                         write(asked.remove(), output);
                     }
                     asked.add(threads.submit(() -> smallTrace(id, large)));
@@ -129,7 +129,7 @@ final class ServerTraceFetcher implements ExportSource {
     private Optional<Answer> smallTrace(TraceId id, Queue<TraceId> large)
             throws CommandFailedException {
         try {
-            return Optional.of(trace(id.toHex(), maxBytes / REQUESTS));
+            return Optional.of(trace(id.toHex(), maxBytes / CONCURRENT_REQUESTS));
         } catch (ResponseTooLargeException e) {
             large.add(id);
             return Optional.empty();

@@ -41,7 +41,7 @@ record ServerTraceSource(
      * How many exported IDs are remembered. A trace that gets spans during the export can reappear
      * on a later page.
      */
-    private static final int REMEMBERED = 100_000;
+    private static final int MAX_REMEMBERED_IDS = 100_000;
 
     ServerTraceSource(
             TempoApiClient api, Query query, Range<Instant> range, CommandWarnings notices) {
@@ -56,7 +56,7 @@ record ServerTraceSource(
         String page = FIRST_PAGE;
         int limit = pageSize;
         while (page != null) {
-            SearchResponse response = search(onWholeTraces(), page, limit);
+            SearchResponse response = search(wholeTraceQuery(), page, limit);
             for (SearchResponse.Trace trace : response.traces()) {
                 if (trace.startsIn(range) && found.add(trace.id())) {
                     waiting.add(trace.id());
@@ -69,12 +69,12 @@ record ServerTraceSource(
                 limit = Math.multiplyExact(limit, 2);
             } else {
                 page = response.nextPage();
-                while (found.size() > REMEMBERED) {
+                while (found.size() > MAX_REMEMBERED_IDS) {
                     found.removeFirst();
                 }
             }
             // The more IDs are sorted together, the less often the server reads each Parquet page.
-            if (page == null || waiting.size() >= Math.min(fetched, REMEMBERED)) {
+            if (page == null || waiting.size() >= Math.min(fetched, MAX_REMEMBERED_IDS)) {
                 new ServerTraceFetcher(api, waiting, notices).read(output);
                 fetched += waiting.size();
                 waiting.clear();
@@ -93,7 +93,7 @@ record ServerTraceSource(
         double reached = 0;
         while (page != null && sample.size() <= traces) {
             SearchResponse response =
-                    search(onWholeTraces() + " with (order=\"random\")", page, pageSize);
+                    search(wholeTraceQuery() + " with (order=\"random\")", page, pageSize);
             page = response.nextPage();
             for (SearchResponse.Trace trace : response.traces()) {
                 // Tempo ignores the hint, and returns the traces that it finds first.
@@ -146,7 +146,7 @@ record ServerTraceSource(
      * the fragments in the time range, and would miss a matching span that comes later. An
      * aggregate makes the server join the fragments.
      */
-    private String onWholeTraces() {
+    private String wholeTraceQuery() {
         String text = query.body().text();
         return text.equals(TraceQl.parse("{ }").text()) ? "{ }" : text + " | count() > 0";
     }

@@ -59,7 +59,7 @@ import java.util.stream.IntStream;
 final class StorageTraceSource {
 
     /** The longest pause between two fragments of a trace. */
-    private static final long REACH_NANOS = FragmentSource.REACH.toNanos();
+    private static final long MAX_FRAGMENT_GAP_NANOS = FragmentSource.REACH.toNanos();
 
     private static final int ROWS = 1 << 10;
     private static final long CACHE_BYTES = 1 << 24;
@@ -133,7 +133,8 @@ final class StorageTraceSource {
     /** Selects the traces that match a query, and whose first span starts in a time range. */
     ExportSource matching(Query query, Range<Instant> range) {
         MatchingTraces matching = MatchingTraces.of(query);
-        return output -> read(() -> near(range), table -> others(table, matching, range), output);
+        return output ->
+                read(() -> blocksNear(range), table -> others(table, matching, range), output);
     }
 
     /**
@@ -156,7 +157,7 @@ final class StorageTraceSource {
                                     trace -> TraceOrder.shareUpTo(table.traceId(trace)) > share));
                     return dropped;
                 };
-        read(() -> near(range), others, output);
+        read(() -> blocksNear(range), others, output);
         return share;
     }
 
@@ -188,7 +189,7 @@ final class StorageTraceSource {
     /** The names of the attributes in a time range. */
     KnownAttributes attributes(Range<Instant> range) {
         Map<Scope, Set<String>> keys = new EnumMap<>(Scope.class);
-        for (BlockReader block : open(near(range))) {
+        for (BlockReader block : open(blocksNear(range))) {
             try {
                 for (int group = 0; group < block.rowGroupCount(); group++) {
                     TraceTable table = block.table(group);
@@ -212,13 +213,13 @@ final class StorageTraceSource {
      * arbitrarily long, so the selection grows with {@link #latestEndNanos}, in doubling steps to
      * keep merges few.
      */
-    private List<BlockMeta> near(Range<Instant> range) {
+    private List<BlockMeta> blocksNear(Range<Instant> range) {
         long end = nanos(range.upperEndpoint());
-        long beyond = 2 * REACH_NANOS;
-        while (beyond < Long.MAX_VALUE && beyond - REACH_NANOS < latestEndNanos - end) {
+        long beyond = 2 * MAX_FRAGMENT_GAP_NANOS;
+        while (beyond < Long.MAX_VALUE && beyond - MAX_FRAGMENT_GAP_NANOS < latestEndNanos - end) {
             beyond = LongMath.saturatedMultiply(beyond, 2);
         }
-        long from = nanos(range.lowerEndpoint()) - REACH_NANOS;
+        long from = nanos(range.lowerEndpoint()) - MAX_FRAGMENT_GAP_NANOS;
         long to = LongMath.saturatedAdd(end, beyond);
         return blocks.stream().filter(block -> block.overlaps(from, to)).toList();
     }

@@ -23,7 +23,7 @@ final class DiskUsageMonitor {
      * No warning is given while this much space is free, even if other programs have filled most of
      * a large disk.
      */
-    private static final long AMPLE_BYTES = 10L << 30;
+    private static final long ENOUGH_FREE_BYTES = 10L << 30;
 
     private DiskUsageMonitor() {}
 
@@ -68,7 +68,7 @@ final class DiskUsageMonitor {
     }
 
     private static void checkRoom(Path folder, boolean hasBlocks) throws IOException {
-        if (used(folder) > NEARLY_FULL && folder.toFile().getUsableSpace() < AMPLE_BYTES) {
+        if (used(folder) > NEARLY_FULL && folder.toFile().getUsableSpace() < ENOUGH_FREE_BYTES) {
             throw new IOException(
                     "the disk of %s is nearly full; enlarge it%s"
                             .formatted(

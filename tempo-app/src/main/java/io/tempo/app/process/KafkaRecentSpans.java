@@ -120,7 +120,7 @@ record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectSt
         for (SpanLogStatus.Progress group : partition.groups()) {
             if (group.group().equals(ConsumerGroups.blockBuilders(kafka))
                     && group.commit().isPresent()) {
-                return provenBy(partition, group.commit().get());
+                return intactOffset(partition, group.commit().get());
             }
         }
         return 0;
@@ -130,7 +130,7 @@ record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectSt
      * Returns the offset of the current log up to which a position is valid. If the log has shrunk
      * and no leader epoch shows where, any of its records may be new.
      */
-    private long provenBy(SpanLogStatus.Partition partition, OffsetAndMetadata position)
+    private long intactOffset(SpanLogStatus.Partition partition, OffsetAndMetadata position)
             throws IOException {
         OffsetAndMetadata intact = intact(partition, position);
         return intact.equals(position) || intact.leaderEpoch().isPresent() ? intact.offset() : 0;
@@ -146,7 +146,7 @@ record KafkaRecentSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectSt
                 PartitionCheckpoint.read(objects, kafka.topic(), partition.id()).orElse(null);
         return checkpoint != null
                 && checkpoint.offset() <= done
-                && provenBy(partition, checkpoint.idlePosition()) >= end;
+                && intactOffset(partition, checkpoint.idlePosition()) >= end;
     }
 
     private SpanLogStatus status() throws IOException {

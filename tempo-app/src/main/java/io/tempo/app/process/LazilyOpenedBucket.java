@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  */
 final class LazilyOpenedBucket implements ObjectStore {
     private static final Logger LOG = LoggerFactory.getLogger(LazilyOpenedBucket.class);
-    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private final StoreConfig config;
     private final PeriodicTask opener;
@@ -70,7 +70,7 @@ final class LazilyOpenedBucket implements ObjectStore {
                     "starting without the bucket; spans stay on the disk until it is reachable: {}",
                     e.getMessage());
             LazilyOpenedBucket awaited = new LazilyOpenedBucket(config, metrics, e.getMessage());
-            awaited.opener.start(RETRY);
+            awaited.opener.start(RETRY_INTERVAL);
             return awaited;
         }
         try {

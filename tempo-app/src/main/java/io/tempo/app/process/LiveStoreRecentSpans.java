@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 final class LiveStoreRecentSpans implements RecentSpans {
 
     /** Time for the traces of the last flush to receive their remaining spans. */
-    private static final Duration PAUSE = Duration.ofSeconds(10);
+    private static final Duration FLUSH_INTERVAL = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
     private final RecentRequests requests;
@@ -75,7 +75,7 @@ final class LiveStoreRecentSpans implements RecentSpans {
     }
 
     private synchronized boolean isDue() {
-        return System.nanoTime() - flushedAt >= PAUSE.toNanos();
+        return System.nanoTime() - flushedAt >= FLUSH_INTERVAL.toNanos();
     }
 
     private synchronized void flush() {

@@ -23,7 +23,7 @@ public final class ObjectStores {
      * throw, and the others log tokens at debug level. The references are kept because unreferenced
      * loggers lose their level.
      */
-    private static final List<Logger> SILENCED =
+    private static final List<Logger> SILENCED_LOGGERS =
             Stream.of(
                             "com.azure",
                             "com.microsoft.aad",
@@ -35,7 +35,7 @@ public final class ObjectStores {
                     .toList();
 
     static {
-        SILENCED.forEach(logger -> logger.setLevel(Level.OFF));
+        SILENCED_LOGGERS.forEach(logger -> logger.setLevel(Level.OFF));
     }
 
     private ObjectStores() {}

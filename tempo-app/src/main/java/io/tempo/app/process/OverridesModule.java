@@ -55,7 +55,7 @@ final class OverridesModule {
      * The targets that read stored overrides. The others use none of these keys, and need no access
      * to the store.
      */
-    private static final Set<Target> READERS =
+    private static final Set<Target> TARGETS_WITH_STORED_OVERRIDES =
             Set.of(Target.ALL, Target.DISTRIBUTOR, Target.METRICS_GENERATOR, Target.QUERY_FRONTEND);
 
     private final Overrides overrides;
@@ -90,7 +90,7 @@ final class OverridesModule {
 
     private static boolean isOn(Config config) {
         return config.overrides().userConfigurableOverrides().enabled()
-                && READERS.contains(config.target());
+                && TARGETS_WITH_STORED_OVERRIDES.contains(config.target());
     }
 
     private static StoreConfig store(Config config) {

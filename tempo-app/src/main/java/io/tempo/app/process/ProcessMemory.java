@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 final class ProcessMemory implements AutoCloseable {
 
     /** The usable share of the old generation. A fuller one would be collected too often. */
-    private static final double USABLE = 0.85;
+    private static final double USABLE_SHARE = 0.85;
 
     /** The heap for libraries, configuration, metrics and connections. */
     private static final long BASE_BYTES = 56 << 20;
@@ -34,7 +34,7 @@ final class ProcessMemory implements AutoCloseable {
      * The interval of heap checks while most of the heap is not committed. The checks are a third
      * of an idle server's work.
      */
-    private static final Duration RELAXED_INTERVAL = Duration.ofMillis(500);
+    private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final Target target;
     private final boolean multitenant;
@@ -53,7 +53,7 @@ final class ProcessMemory implements AutoCloseable {
         // A collector without fixed generations still needs room for young objects.
         long old =
                 heap.oldCapacityBytes() < heapBytes ? heap.oldCapacityBytes() : heapBytes * 3 / 4;
-        long usable = (long) (USABLE * Math.min(old, heapBytes * 8 / 9));
+        long usable = (long) (USABLE_SHARE * Math.min(old, heapBytes * 8 / 9));
         this.pool =
                 new MemoryPool(
                         usable - Math.min(BASE_BYTES, usable / 6),
@@ -97,7 +97,8 @@ final class ProcessMemory implements AutoCloseable {
 
     void start() {
         Runtime jvm = Runtime.getRuntime();
-        checks.start(() -> jvm.totalMemory() < heapBytes / 8 ? RELAXED_INTERVAL : CHECK_INTERVAL);
+        checks.start(
+                () -> jvm.totalMemory() < heapBytes / 8 ? IDLE_CHECK_INTERVAL : CHECK_INTERVAL);
     }
 
     /**

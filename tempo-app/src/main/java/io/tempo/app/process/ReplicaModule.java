@@ -91,7 +91,7 @@ final class ReplicaModule implements RecentDataModule {
                                         config.liveStoreClient().grpcClientConfig(),
                                         shell.internalToken()),
                                 times.patience(),
-                                pushSpacing(config.peers())));
+                                pushBatchDelay(config.peers())));
         store =
                 new PeerLiveStore(
                         settings,
@@ -108,7 +108,8 @@ final class ReplicaModule implements RecentDataModule {
         ObjectStore objects = backend.store().objects();
         peer =
                 new PeerLifecycle(
-                        new PeerSharedStorage(objects, poller, leaseWatch(objects), PARALLEL_READS),
+                        new PeerSharedStorage(
+                                objects, poller, nonPeerDetector(objects), PARALLEL_READS),
                         store,
                         stored,
                         client,
@@ -139,13 +140,13 @@ final class ReplicaModule implements RecentDataModule {
      * Returns how long spans for another replica are batched. With the log in the bucket a request
      * waits anyway, so they can wait a little longer.
      */
-    private static Duration pushSpacing(PeersConfig peers) {
+    private static Duration pushBatchDelay(PeersConfig peers) {
         return peers.log() == PeersConfig.Log.BUCKET
                 ? peers.logInterval().dividedBy(8)
                 : Duration.ZERO;
     }
 
-    private NonPeerDetector leaseWatch(ObjectStore objects) {
+    private NonPeerDetector nonPeerDetector(ObjectStore objects) {
         return new NonPeerDetector(
                 new SharedState(
                         objects, BackendScheduler.STATE, BackendModule.name(), shell.clock()),
@@ -183,7 +184,8 @@ final class ReplicaModule implements RecentDataModule {
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
         PeerJobRunner recent = new PeerJobRunner(peer::membership, client, own);
         QuerierFactory queriers =
-                spread(QuerierFactory.of(shell, backend.store(), recent, PROCESSORS), server);
+                distributeScans(
+                        QuerierFactory.of(shell, backend.store(), recent, PROCESSORS), server);
         shell.serving("querier", queriers.start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
@@ -199,7 +201,7 @@ final class ReplicaModule implements RecentDataModule {
      * Distributes the scans of a bucket among the replicas. With a local folder that would gain
      * nothing.
      */
-    private QuerierFactory spread(QuerierFactory own, LiveStoreServer server) {
+    private QuerierFactory distributeScans(QuerierFactory own, LiveStoreServer server) {
         if (own.waitingScans() == 0) {
             return own;
         }

@@ -15,7 +15,7 @@ final class TempoTwoWalCheck {
     /**
      * Matches the name of a block in Tempo 2's write-ahead log: its ID, its tenant and its format.
      */
-    private static final String BLOCK =
+    private static final String BLOCK_NAME =
             ObjectStore.UUID_REGEX + "[+:].+[+:](v2|vParquet\\d?)([+:].*)?";
 
     /** The size of a Parquet file without rows, which has only the magic number. */
@@ -29,7 +29,7 @@ final class TempoTwoWalCheck {
         Path folder = Path.of(loaded.effective().text("storage.trace.wal.path"));
         long open =
                 FileTrees.children(folder)
-                        .filter(block -> block.getFileName().toString().matches(BLOCK))
+                        .filter(block -> block.getFileName().toString().matches(BLOCK_NAME))
                         .filter(block ->
                                 hasSpans(block)
                                         || FileTrees.children(block)

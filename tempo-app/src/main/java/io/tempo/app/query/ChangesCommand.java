@@ -76,10 +76,10 @@ final class ChangesCommand extends FilteredTracesCommand {
     void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (has("--threshold") && failOn.isEmpty()) {
-            throw wrong("--threshold needs --fail-on");
+            throw usageError("--threshold needs --fail-on");
         }
         if (!Double.isFinite(thresholdPercent) || thresholdPercent < 0) {
-            throw wrong(
+            throw usageError(
                     "--threshold takes a percentage of 0 or more, such as 50: got "
                             + thresholdPercent);
         }
@@ -91,10 +91,10 @@ final class ChangesCommand extends FilteredTracesCommand {
         TimeRange range = times.range();
         ApiRequest request =
                 selecting(range, "api", "changes")
-                        .with("baselineQ", meant(baseline, range).query());
+                        .with("baselineQ", interpret(baseline, range).query());
         if (baselineStart == null) {
             if (baselineEnd != null) {
-                throw wrong("--baseline-end needs --baseline-start");
+                throw usageError("--baseline-end needs --baseline-start");
             }
             return baseline == null ? request.with("lastRuns", "true") : request;
         }
@@ -103,7 +103,7 @@ final class ChangesCommand extends FilteredTracesCommand {
         long end =
                 baselineEnd == null ? range.startSeconds() : baselineEnd.at(now).getEpochSecond();
         if (start >= end) {
-            throw wrong(
+            throw usageError(
                     "--baseline-start must be before "
                             + (baselineEnd == null ? "--start" : "--baseline-end"));
         }

@@ -68,8 +68,8 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /** Interprets the user's text as a query, and shows that query on standard error. */
-    final CommandLineQuery.Meant meant(String text, TimeRange range) {
-        CommandLineQuery.Meant meant = CommandLineQuery.interpreted(text, range, api);
+    final CommandLineQuery.Interpretation interpret(String text, TimeRange range) {
+        CommandLineQuery.Interpretation meant = CommandLineQuery.interpreted(text, range, api);
         meant.notes().forEach(notices::note);
         return meant;
     }
@@ -94,7 +94,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     /** Creates the exception for an invalid command line. */
-    final ParameterException wrong(String message) {
+    final ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 

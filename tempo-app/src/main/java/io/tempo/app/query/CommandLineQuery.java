@@ -32,7 +32,7 @@ public final class CommandLineQuery {
      * @param notes explanations for the user; none if the text was TraceQL
      * @param traceId in hex, if the text names a trace
      */
-    public record Meant(
+    public record Interpretation(
             String query, TimeRange range, List<String> notes, Optional<String> traceId) {}
 
     /** Adds the braces to bare conditions, such as {@code status = error}; null stays null. */
@@ -48,14 +48,14 @@ public final class CommandLineQuery {
      * Applies {@link #completed}, and lets the server interpret the text if it is still not valid
      * TraceQL.
      */
-    public static Meant interpreted(String text, TimeRange range, TempoApiClient api) {
+    public static Interpretation interpreted(String text, TimeRange range, TempoApiClient api) {
         String completed = completed(text);
         if (text == null || text.isBlank() || TraceQl.isValid(completed)) {
             // A valid query may still have a duration without a unit, which means nanoseconds.
             Optional<String> correction =
                     Optional.ofNullable(completed)
                             .flatMap(query -> QueryCorrection.of(query, KnownAttributes.NONE));
-            return new Meant(
+            return new Interpretation(
                     completed,
                     range,
                     correction.map(query -> "Did you mean " + query + "?").stream().toList(),
@@ -72,7 +72,7 @@ public final class CommandLineQuery {
             notes.add("Did you mean " + answer.get("correction").asText() + "?");
         }
         long start = answer.path("traceStart").asLong();
-        return new Meant(
+        return new Interpretation(
                 query,
                 start > 0 ? new TimeRange(start, answer.path("traceEnd").asLong(start + 1)) : range,
                 notes,

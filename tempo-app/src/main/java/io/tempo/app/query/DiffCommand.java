@@ -59,7 +59,7 @@ final class DiffCommand extends ClientCommand {
             TraceArgumentResolver.check(id);
             TraceArgumentResolver.check(otherId == null ? id : otherId);
         } catch (IllegalArgumentException e) {
-            throw wrong(Cells.clean(e.getMessage()));
+            throw usageError(Cells.clean(e.getMessage()));
         }
         Side one = read(TraceArgumentResolver.idOf(id, api, notices), api);
         String second =

@@ -33,7 +33,8 @@ final class ErrorsCommand extends FilteredTracesCommand {
     @Override
     ApiRequest request() {
         if (group != null && !group.matches("[0-9a-f]{16}(?:,[0-9a-f]{16})*+")) {
-            throw wrong("--group takes the 16 hex digits of a group: got " + Cells.clean(group));
+            throw usageError(
+                    "--group takes the 16 hex digits of a group: got " + Cells.clean(group));
         }
         return group == null
                 ? selecting(times.range(), "api", "errors")

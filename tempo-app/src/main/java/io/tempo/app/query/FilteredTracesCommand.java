@@ -28,7 +28,7 @@ abstract class FilteredTracesCommand extends ApiCommand {
 
     /** Builds the request to a route, with the query and a time range. */
     final ApiRequest selecting(TimeRange range, String... route) {
-        return new ApiRequest(route).with("q", meant(query, range).query()).with(range);
+        return new ApiRequest(route).with("q", interpret(query, range).query()).with(range);
     }
 
     /** Formats a count for a table, with a leading tilde if it is an estimate. */

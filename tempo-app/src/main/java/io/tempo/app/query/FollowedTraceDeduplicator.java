@@ -23,12 +23,12 @@ final class FollowedTraceDeduplicator {
      */
     static final int ROUNDS_FOR_ROOT = 10;
 
-    private static final int REMEMBERED = 100_000;
+    private static final int MAX_REMEMBERED_IDS = 100_000;
 
     private final Set<String> picked =
             Collections.newSetFromMap(
                     CacheBuilder.newBuilder()
-                            .maximumSize(REMEMBERED)
+                            .maximumSize(MAX_REMEMBERED_IDS)
                             .<String, Boolean>build()
                             .asMap());
     private final Map<String, Waiting> waiting = new LinkedHashMap<>();

@@ -58,16 +58,16 @@ final class MetricsCommand extends ApiCommand {
     @Override
     ApiRequest request() {
         if (rows < 0 || rows > MOST_ROWS) {
-            throw wrong("--rows takes 1 to " + MOST_ROWS + ": got " + rows);
+            throw usageError("--rows takes 1 to " + MOST_ROWS + ": got " + rows);
         }
         if (instant && step != null) {
-            throw wrong("--step has no meaning with --instant");
+            throw usageError("--step has no meaning with --instant");
         }
         if (step != null && TimeExpression.duration(step).filter(d -> d.isPositive()).isEmpty()) {
-            throw wrong("--step takes a duration such as 30s: got " + Cells.clean(step));
+            throw usageError("--step takes a duration such as 30s: got " + Cells.clean(step));
         }
         if (CommandLineQuery.isSearch(query)) {
-            throw wrong("this query finds traces: add | rate(), or run 'tempo query search'");
+            throw usageError("this query finds traces: add | rate(), or run 'tempo query search'");
         }
         return new ApiRequest("api", "metrics", instant ? "query" : "query_range")
                 .with("q", query)

@@ -66,10 +66,10 @@ public final class PinCommand extends ClientCommand {
     private TempoApiClient.Answer send(TempoApiClient api, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (trace == null ? remove || note != null : trace.isBlank()) {
-            throw wrong("expected a trace id");
+            throw usageError("expected a trace id");
         }
         if (remove ? note != null : yes) {
-            throw wrong(remove ? "--note does not go with --remove" : "--yes needs --remove");
+            throw usageError(remove ? "--note does not go with --remove" : "--yes needs --remove");
         }
         if (trace == null) {
             return api.get(new ApiRequest("api", "pins"));

@@ -65,26 +65,26 @@ final class SearchCommand extends ApiCommand {
             description = "print matching traces as they arrive, until interrupted")
     private boolean follow;
 
-    private CommandLineQuery.Meant meant;
+    private CommandLineQuery.Interpretation meant;
 
     @Override
     void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (CommandLineQuery.isMetrics(query)) {
-            throw wrong("this is a metrics query: run it with 'tempo query metrics'");
+            throw usageError("this is a metrics query: run it with 'tempo query metrics'");
         }
         if (limit < 1) {
-            throw wrong("--limit takes a positive number: got " + limit);
+            throw usageError("--limit takes a positive number: got " + limit);
         }
         if (spansPerSpanSet != null && spansPerSpanSet < 1) {
-            throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
+            throw usageError("--spss takes a positive number: got " + spansPerSpanSet);
         }
         for (String option : List.of("--start", "--end", "--page", "--spss", "--limit")) {
             if (follow && has(option)) {
-                throw wrong("--follow prints a line for each new trace, and takes no " + option);
+                throw usageError("--follow prints a line for each new trace, and takes no " + option);
             }
         }
-        meant = meant(query, times.range());
+        meant = interpret(query, times.range());
         if (follow) {
             new SearchFollower(api, meant.query(), notices)
                     .run(

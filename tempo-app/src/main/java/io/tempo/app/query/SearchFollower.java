@@ -21,12 +21,12 @@ import java.util.function.Consumer;
  */
 final class SearchFollower {
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_NEW_TRACES = 1000;
     private static final String NO_CURSOR = "0";
 
     /** Spans that ended this long before an outage may have been sent during it. */
-    private static final long SENDING_SECONDS = 60;
+    private static final long MAX_EXPORT_DELAY_SECONDS = 60;
 
     private final TempoApiClient api;
     private final String query;
@@ -77,9 +77,9 @@ final class SearchFollower {
     }
 
     private TimeRange missedTime() {
-        long start = Math.max(beganSeconds, answeredSeconds - SENDING_SECONDS);
+        long start = Math.max(beganSeconds, answeredSeconds - MAX_EXPORT_DELAY_SECONDS);
         // A sender's clock may be ahead.
-        return new TimeRange(start, Instant.now().getEpochSecond() + SENDING_SECONDS);
+        return new TimeRange(start, Instant.now().getEpochSecond() + MAX_EXPORT_DELAY_SECONDS);
     }
 
     private void search(ApiRequest request, Consumer<JsonNode> print)
@@ -101,7 +101,7 @@ final class SearchFollower {
 
     private static boolean pause() {
         try {
-            Thread.sleep(PAUSE);
+            Thread.sleep(POLL_INTERVAL);
             return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -18,7 +18,8 @@ record StatusText(Terminal terminal, PrintWriter out) {
                 switch (text(status, "verdict")) {
                             case "healthy" -> terminal.paint(Terminal.Style.GREEN, "Healthy");
                             case "degraded" -> terminal.paint(Terminal.Style.RED, "Degraded");
-                            default -> terminal.paint(Terminal.Style.YELLOW, awaited(status));
+                            default ->
+                                    terminal.paint(Terminal.Style.YELLOW, unknownHeadline(status));
                         }
                         + " ("
                         + text(status, "mode")
@@ -61,7 +62,7 @@ record StatusText(Terminal terminal, PrintWriter out) {
     }
 
     /** Returns the headline for a status that is not known yet. */
-    private static String awaited(JsonNode status) {
+    private static String unknownHeadline(JsonNode status) {
         return status.path("components")
                 .valueStream()
                 .filter(row -> text(row, "state").equals("waiting"))

@@ -39,7 +39,7 @@ final class TagsCommand extends ApiCommand {
     @Override
     ApiRequest request() {
         if (limit != null && limit < 1) {
-            throw wrong("--limit takes a positive number: got " + limit);
+            throw usageError("--limit takes a positive number: got " + limit);
         }
         return new ApiRequest("api", "v2", "search", "tags")
                 .with("scope", scope)

@@ -47,12 +47,12 @@ final class TraceCommand extends ClientCommand {
     void run(TempoApiClient api, boolean json, Terminal terminal, PrintWriter out)
             throws CommandFailedException {
         if (maxSpans < 1) {
-            throw wrong("--max-spans takes a positive number: got " + maxSpans);
+            throw usageError("--max-spans takes a positive number: got " + maxSpans);
         }
         try {
             TraceArgumentResolver.check(id);
         } catch (IllegalArgumentException e) {
-            throw wrong(Cells.clean(e.getMessage()));
+            throw usageError(Cells.clean(e.getMessage()));
         }
         id = TraceArgumentResolver.idOf(id, api, notices);
         ApiRequest request =

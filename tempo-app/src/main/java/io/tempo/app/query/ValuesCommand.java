@@ -43,10 +43,10 @@ final class ValuesCommand extends ApiCommand {
     @Override
     ApiRequest request() {
         if (limit != null && limit < 1) {
-            throw wrong("--limit takes a positive number: got " + limit);
+            throw usageError("--limit takes a positive number: got " + limit);
         }
         if (tag.isBlank()) {
-            throw wrong("TAG is empty");
+            throw usageError("TAG is empty");
         }
         return new ApiRequest("api", "v2", "search", "tag", tag, "values")
                 .with("q", CommandLineQuery.completed(query))

@@ -45,7 +45,7 @@ import java.util.concurrent.TimeUnit;
         })
 public final class RedactCommand implements Callable<Integer> {
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Spec private CommandSpec spec;
     @Mixin private ConnectionOptions connection;
@@ -243,7 +243,7 @@ public final class RedactCommand implements Callable<Integer> {
                 shown = waiting;
             }
             try {
-                TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new CommandFailedException(

@@ -25,7 +25,7 @@ public record SeriesPage(Overrides overrides, MetricsGenerator generator) implem
     public static final String PATH = "/generator/metrics";
 
     /** Prometheus sends this header with each scrape. */
-    private static final String SCRAPES = "x-prometheus-scrape-timeout-seconds";
+    private static final String SCRAPE_TIMEOUT_HEADER = "x-prometheus-scrape-timeout-seconds";
 
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
@@ -45,6 +45,6 @@ public record SeriesPage(Overrides overrides, MetricsGenerator generator) implem
         return ScrapeResponse.answer(
                 headers,
                 traceIdLabel,
-                sink -> generator.show(tenant, sink, headers.contains(SCRAPES)));
+                sink -> generator.show(tenant, sink, headers.contains(SCRAPE_TIMEOUT_HEADER)));
     }
 }

@@ -64,7 +64,7 @@ final class CreateTokenCommand implements Runnable {
     @Override
     public void run() {
         if (!TokenList.NAME.matcher(name).matches()) {
-            throw wrong("--name takes " + TokenList.NAME_RULE);
+            throw usageError("--name takes " + TokenList.NAME_RULE);
         }
         String secret = TokenSecrets.generate();
         TokenList.Token token =
@@ -81,7 +81,7 @@ final class CreateTokenCommand implements Runnable {
                 .map(role ->
                         Role.named(role.toLowerCase(Locale.ROOT))
                                 .orElseThrow(() ->
-                                        wrong(
+                                        usageError(
                                                 "--role takes write, read or admin:"
                                                         + " got "
                                                         + Cells.clean(role))))
@@ -92,7 +92,7 @@ final class CreateTokenCommand implements Runnable {
         try {
             return tenants.stream().map(TenantId::new).collect(Collectors.toSet());
         } catch (IllegalArgumentException e) {
-            throw wrong("--tenant takes tenant ids or '*': " + Cells.clean(e.getMessage()));
+            throw usageError("--tenant takes tenant ids or '*': " + Cells.clean(e.getMessage()));
         }
     }
 
@@ -104,7 +104,7 @@ final class CreateTokenCommand implements Runnable {
                 .filter(Duration::isPositive)
                 .map(duration -> Instant.now().plus(duration).truncatedTo(ChronoUnit.SECONDS))
                 .orElseThrow(() ->
-                        wrong(
+                        usageError(
                                 "--expires takes a duration such as 90d: got "
                                         + Cells.clean(lifetime)));
     }
@@ -118,7 +118,7 @@ final class CreateTokenCommand implements Runnable {
         out.flush();
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 }

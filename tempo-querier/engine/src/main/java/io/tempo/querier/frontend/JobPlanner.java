@@ -38,7 +38,7 @@ final class JobPlanner {
      * Once a plan has this many jobs, each older block gets only one, which bounds the plan's
      * memory.
      */
-    private static final int MAX_CUT_JOBS = 50_000;
+    private static final int MAX_ROW_GROUP_JOBS = 50_000;
 
     private static final Comparator<BlockMeta> NEWEST_FIRST =
             Comparator.comparingLong(BlockMeta::endNanos).reversed().thenComparing(BlockMeta::blockId);
@@ -137,7 +137,7 @@ final class JobPlanner {
         for (BlockMeta meta : blocks.stream().sorted(NEWEST_FIRST).toList()) {
             if (listedRowGroups(meta) == 1) {
                 whole.add(meta);
-            } else if (jobs.size() >= MAX_CUT_JOBS) {
+            } else if (jobs.size() >= MAX_ROW_GROUP_JOBS) {
                 JobScope all = new JobScope.StoredBlock(meta, 0, listedRowGroups(meta));
                 jobs.add(PlannedJob.of(new Job.Scan(tenant, task, all)));
             } else {

@@ -58,9 +58,9 @@ public final class QuerySession implements AutoCloseable {
     /**
      * The most attempts of a query, which restarts if blocks are deleted before it has read them.
      */
-    private static final int MOST_BEGINNINGS = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
-    private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWorkStats.NONE);
+    private static final QueryRun.Progress NO_PROGRESS = new QueryRun.Progress(0, 0, JobWorkStats.NONE);
 
     private final QueryContext query;
     private final Services services;
@@ -75,8 +75,8 @@ public final class QuerySession implements AutoCloseable {
     private final TreeSet<String> overBudget = new TreeSet<>();
     private final Set<UUID> notDeleted = new HashSet<>();
     private Caveats noted = Caveats.NONE;
-    private int beginnings = 1;
-    private QueryRun.Progress ended = NOTHING;
+    private int queryAttempts = 1;
+    private QueryRun.Progress ended = NO_PROGRESS;
     private QueryRun running;
     private int retried;
     private int mergedJobs;
@@ -144,7 +144,7 @@ public final class QuerySession implements AutoCloseable {
                 openSources();
                 return answering.answer(this);
             } catch (BlocksGoneException e) {
-                beginAnew("a block was deleted");
+                restart("a block was deleted");
                 for (TenantId tenant : query.tenants()) {
                     notDeleted.addAll(opener.lookFor(tenant, e.blocks()));
                 }
@@ -155,19 +155,19 @@ public final class QuerySession implements AutoCloseable {
         }
     }
 
-    private void beginAnew(String reason) {
+    private void restart(String reason) {
         closeSources();
         missing.clear();
         overBudget.clear();
         noted = Caveats.NONE;
         ended = new QueryRun.Progress(0, 0, JobWorkStats.NONE.plusSteps(ended.work().steps()));
         ranAgain(reason);
-        beginnings++;
+        queryAttempts++;
     }
 
     /** Returns whether the result must leave out a block that lacks objects. */
     private boolean isIncomplete(UUID block) {
-        return beginnings == MOST_BEGINNINGS
+        return queryAttempts == MAX_ATTEMPTS
                 || notDeleted.contains(block)
                 || opener.isIncomplete(block);
     }
@@ -289,12 +289,12 @@ public final class QuerySession implements AutoCloseable {
     }
 
     private long targetBytes(Task<?> task) {
-        return counts(task)
+        return usesMetricsLimits(task)
                 ? config().metrics().targetBytesPerJob()
                 : config().search().targetBytesPerJob();
     }
 
-    private static boolean counts(Task<?> task) {
+    private static boolean usesMetricsLimits(Task<?> task) {
         return switch (task) {
             case SeriesTask _, PluginTask<?> _ -> true;
             case Task.OfTables<?> _, Task.OfTraces<?> _, Task.OfParts<?> _, IndexTask<?> _ -> false;
@@ -312,7 +312,7 @@ public final class QuerySession implements AutoCloseable {
             Task<?> task, List<PlannedJob> jobs, ResultMerger merger, Consumer<QueryRun> progressed)
             throws InterruptedException {
         int concurrency =
-                counts(task)
+                usesMetricsLimits(task)
                         ? config().metrics().concurrentJobs()
                         : config().search().concurrentJobs();
         run(jobs, merger, concurrency, progressed);

@@ -132,7 +132,7 @@ final class SearchRun {
                         merger,
                         streamed);
                 if (streamed.size() > 0) {
-                    partial.changedNotably(() -> soFar(streamed));
+                    partial.changedNotably(() -> partialResult(streamed));
                 }
                 scans = scans.stream().filter(job -> !local.contains(job)).toList();
             }
@@ -218,10 +218,10 @@ final class SearchRun {
 
     private void runJobs(List<PlannedJob> jobs, SearchMerger merger, TopTraces streamed)
             throws InterruptedException {
-        session.run(asked, jobs, merger, _ -> partial.changed(() -> soFar(streamed)));
+        session.run(asked, jobs, merger, _ -> partial.changed(() -> partialResult(streamed)));
     }
 
-    private SearchAnswer soFar(TopTraces streamed) {
+    private SearchAnswer partialResult(TopTraces streamed) {
         return new SearchAnswer(unshown(streamed.kept()), session.work(), 0, Optional.empty());
     }
 

@@ -183,7 +183,7 @@ public final class SpanLogReader implements AutoCloseable {
      * Restarts all partitions after the topic was recreated, since the same offsets now belong to
      * other records.
      */
-    private void beginAnewInAnotherTopic() {
+    private void restartInRecreatedTopic() {
         Uuid now = admin.topic();
         if (!SpanLogTopic.isKnown(topicId)) {
             topicId = now;
@@ -234,7 +234,7 @@ public final class SpanLogReader implements AutoCloseable {
      * @throws KafkaException if the consumer has failed permanently
      */
     public void poll(Duration most) {
-        beginAnewInAnotherTopic();
+        restartInRecreatedTopic();
         if (rebalance) {
             rebalance = false;
             consumer.enforceRebalance("a partition has no owner");

@@ -58,7 +58,7 @@ public final class JobQueue implements AutoCloseable {
     private final FairQueryScheduler turns = new FairQueryScheduler();
 
     /** The running jobs that have not turned out to be slow, the oldest first. */
-    private final SequencedSet<Given> recentJobs = new LinkedHashSet<>();
+    private final SequencedSet<RunningJob> recentJobs = new LinkedHashSet<>();
 
     private final List<Connection> queriers = new ArrayList<>();
     private int firstQuerier;
@@ -66,10 +66,10 @@ public final class JobQueue implements AutoCloseable {
     private boolean closed;
 
     /** Whether a thread is looking for the next job. */
-    private boolean looking;
+    private boolean isDispatching;
 
     /** Whether something has changed since that thread began to look. */
-    private boolean news;
+    private boolean hasChanged;
 
     /** Supplies the jobs of one query. */
     public interface Source {
@@ -420,7 +420,7 @@ public final class JobQueue implements AutoCloseable {
             return Long.compare((long) busy * other.slots, (long) other.busy * slots);
         }
 
-        private void ended(Given job) {
+        private void ended(RunningJob job) {
             long nanos = System.nanoTime() - job.began;
             synchronized (JobQueue.this) {
                 turns.ended(job.turn, nanos);
@@ -460,14 +460,14 @@ public final class JobQueue implements AutoCloseable {
         private int jobs;
         private int scans;
 
-        void add(Given job, int count) {
+        void add(RunningJob job, int count) {
             jobs += count;
             scans += job.isScan ? count : 0;
         }
     }
 
     /** A running job, whose outcome frees a slot for another one. */
-    private static final class Given implements Assignment {
+    private static final class RunningJob implements Assignment {
         private final Assignment assignment;
         private final FairQueryScheduler.Turn turn;
         private final Connection querier;
@@ -476,7 +476,7 @@ public final class JobQueue implements AutoCloseable {
         private final long began = System.nanoTime();
         private final AtomicBoolean ended = new AtomicBoolean();
 
-        Given(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
+        RunningJob(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
             this.assignment = offer.job();
             this.turn = turn;
             this.querier = querier;
@@ -537,7 +537,7 @@ public final class JobQueue implements AutoCloseable {
      * Call it also when a source that had no job may have one now.
      */
     public void wakeUp() {
-        for (Given next = nextGiven(); next != null; next = nextGiven()) {
+        for (RunningJob next = nextJob(); next != null; next = nextJob()) {
             if (!next.querier.worker.give(next)) {
                 // Close the querier first, or it would be given the same job again.
                 next.querier.close();
@@ -559,27 +559,27 @@ public final class JobQueue implements AutoCloseable {
         int before = recentJobs.size();
         while (!recentJobs.isEmpty()
                 && System.nanoTime() - recentJobs.getFirst().began >= SHORT_NANOS) {
-            Given slow = recentJobs.removeFirst();
+            RunningJob slow = recentJobs.removeFirst();
             slow.querier.recent.add(slow, -1);
         }
         return recentJobs.size() < before;
     }
 
     /** Returns the next job; null if there is none now, or another thread is looking for it. */
-    private Given nextGiven() {
-        Round round = beginToLook();
+    private RunningJob nextJob() {
+        Round round = beginDispatch();
         try {
             while (round != null) {
-                Given found = find(round);
+                RunningJob found = find(round);
                 if (found != null) {
                     return found; // whoever gives it away looks again afterwards
                 }
-                round = lookAgain();
+                round = nextRoundIfChanged();
             }
             return null;
         } finally {
             if (round != null) {
-                endToLook();
+                endDispatch();
             }
         }
     }
@@ -595,12 +595,12 @@ public final class JobQueue implements AutoCloseable {
             Room withExtra,
             Set<FairQueryScheduler.Turn> entitled) {}
 
-    private synchronized Round beginToLook() {
-        if (looking) {
-            news = true;
+    private synchronized Round beginDispatch() {
+        if (isDispatching) {
+            hasChanged = true;
             return null;
         }
-        looking = true;
+        isDispatching = true;
         return newRound();
     }
 
@@ -608,17 +608,17 @@ public final class JobQueue implements AutoCloseable {
      * Returns another round if something has changed; otherwise null, and this thread stops
      * looking.
      */
-    private synchronized Round lookAgain() {
-        looking = news;
-        return looking ? newRound() : null;
+    private synchronized Round nextRoundIfChanged() {
+        isDispatching = hasChanged;
+        return isDispatching ? newRound() : null;
     }
 
-    private synchronized void endToLook() {
-        looking = false;
+    private synchronized void endDispatch() {
+        isDispatching = false;
     }
 
     private Round newRound() {
-        news = false;
+        hasChanged = false;
         Room room = room(false);
         boolean hasSlowJobs = queriers.stream().anyMatch(each -> each.busy > each.recent.jobs);
         Room withExtra = hasSlowJobs ? room(true) : room;
@@ -661,7 +661,7 @@ public final class JobQueue implements AutoCloseable {
      * Asks the queries for a job until one has it. No other thread dispatches meanwhile, so there
      * is still room for the job, unless its querier is leaving and gives it back.
      */
-    private Given find(Round round) {
+    private RunningJob find(Round round) {
         for (FairQueryScheduler.Turn turn : round.turns()) {
             Room room = round.entitled().contains(turn) ? round.withExtra() : round.room();
             Offer offer = turn.source().next(room);
@@ -674,8 +674,8 @@ public final class JobQueue implements AutoCloseable {
         return null;
     }
 
-    private synchronized Given take(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
-        Given job = new Given(offer, turn, querier);
+    private synchronized RunningJob take(Offer offer, FairQueryScheduler.Turn turn, Connection querier) {
+        RunningJob job = new RunningJob(offer, turn, querier);
         turns.taken(turn);
         querier.busy++;
         if (job.isExtra) {
