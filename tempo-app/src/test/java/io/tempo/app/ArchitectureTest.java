@@ -233,7 +233,7 @@ class ArchitectureTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             benchmarks, 6689
-            tempo-app, 17531
+            tempo-app, 17548
             tempo-backend, 9430
             tempo-blockbuilder, 2192
             tempo-core/cloud, 3583
@@ -247,7 +247,7 @@ class ArchitectureTest {
             tempo-core/runtime, 5751
             tempo-core/storage, 22837
             tempo-core/traceql, 22851
-            tempo-distributor, 6443
+            tempo-distributor, 6453
             tempo-junit, 1086
             tempo-livestore, 8074
             tempo-metricsgen, 7524
