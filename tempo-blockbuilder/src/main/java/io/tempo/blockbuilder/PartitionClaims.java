@@ -48,7 +48,7 @@ final class PartitionClaims {
     private static final Duration LONGEST_INTERVAL = Duration.ofMinutes(1);
     private static final int SILENT_INTERVALS = 5;
 
-    /** Three of the cycles that Tempo has by default. */
+    /** How long another block-builder may be silent: three of Tempo's default cycles. */
     private static final Duration FOREIGN_SILENCE = Duration.ofMinutes(15);
 
     private record Claim(JsonNode entry, Instant seenSince) {}

@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentMap;
  */
 final class BoundedTenantMaps {
 
-    /** An entry takes about 200 bytes, so a full map takes less than 1% of the heap. */
+    /**
+     * The most tenants in a map. An entry takes about 200 bytes, so a full map takes less than 1%
+     * of the heap.
+     */
     private static final long MAX_TENANTS = Runtime.getRuntime().maxMemory() >> 15;
 
     private BoundedTenantMaps() {}

@@ -31,7 +31,10 @@ import java.util.function.Predicate;
  */
 final class KafkaBacklog {
 
-    /** Small records are stored concurrently, since each write waits for a disk or a broker. */
+    /**
+     * Small records are stored concurrently up to this total size, since each write waits for a
+     * disk or a broker.
+     */
     private static final int CONCURRENT_BYTES = 1 << 20;
 
     private static final int CONCURRENT_RECORDS = 500;

@@ -76,7 +76,10 @@ final class KafkaReceiver implements AutoCloseable {
      */
     record Environment(KafkaClients clients, LongSupplier nanoClock, int maxMetadataLength) {
 
-        /** Brokers refuse more than 4,096 by default ({@code offset.metadata.max.bytes}). */
+        /**
+         * The real dependencies. By default, brokers refuse metadata of over 4,096 bytes ({@code
+         * offset.metadata.max.bytes}).
+         */
         static final Environment REAL =
                 new Environment(
                         KafkaClients.REAL,
@@ -267,7 +270,10 @@ final class KafkaReceiver implements AutoCloseable {
             consumer.resume(Sets.difference(consumer.paused(), paused));
         }
 
-        /** A consumer waits for lost brokers without an error, as it does for an idle topic. */
+        /**
+         * Checks that the brokers are reachable. A consumer waits for lost brokers without an
+         * error, as it does for an idle topic.
+         */
         private void checkContact(boolean hasFetched) {
             if (!hasFetched && nanos() - contactNanos < CONTACT_INTERVAL.toNanos()) {
                 return;

@@ -18,7 +18,10 @@ import java.util.concurrent.CountDownLatch;
  */
 final class ThrottledRequestQueue {
 
-    /** Longer than live traces take to become idle, and shorter than the receivers' timeouts. */
+    /**
+     * The longest wait. It is longer than live traces take to become idle, and shorter than the
+     * receivers' timeouts.
+     */
     private static final Duration MAX_WAIT = Duration.ofSeconds(25);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);

@@ -43,7 +43,10 @@ public final class TraceFileConversionApi implements HttpService {
 
     private static final int MAX_FILE_BYTES = 256 << 20;
 
-    /** A file's text may be held as strings and buffers that the budget does not count. */
+    /**
+     * The budget that each byte of a file takes, since its text may also be held in untracked
+     * strings and buffers.
+     */
     private static final int BUDGET_PER_BYTE = 2;
 
     private static final MediaType JSON_LINES = MediaType.create("application", "x-ndjson");

@@ -26,7 +26,10 @@ final class ChildServer {
 
     private static final long START_SECONDS = 120;
 
-    /** Followed by the process id of the test's JVM. */
+    /**
+     * The prefix of the temporary folder's name, which is followed by the process ID of the test's
+     * JVM.
+     */
     private static final String FOLDER_PREFIX = "tempo-junit-";
 
     private static TempoConnection shared;

@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
  */
 public final class TraceAssert {
 
-    /** OpenTelemetry's SDKs send a batch every 5 seconds by default. */
+    /**
+     * How long to wait before a trace counts as absent. OpenTelemetry's SDKs send a batch every 5
+     * seconds by default.
+     */
     private static final Duration ABSENCE_WAIT = Duration.ofSeconds(6);
 
     private static final Duration PRESENCE_WAIT = Duration.ofSeconds(15);

@@ -18,7 +18,7 @@ record HeadAgePolicy(Duration configured, int tenants) {
 
     private static final int TENANTS_PER_PERIOD = 20;
 
-    /** Bounds how long spans exist only on the local disk. */
+    /** The maximum age of a head, which bounds how long spans exist only on the local disk. */
     private static final Duration LONGEST = Duration.ofMinutes(15);
 
     boolean isDue(Segment head, Instant now) {

@@ -32,7 +32,10 @@ final class HeadSizePolicy {
      */
     private static final double GROWTH_BY_AGE = 1.25;
 
-    /** Smaller columns grow cheaply, and thousands of tenants may have such heads. */
+    /**
+     * The smallest head whose size is planned. Smaller columns grow cheaply, and thousands of
+     * tenants may have such heads.
+     */
     private static final long LEAST_PLANNED_BYTES = 4 << 20;
 
     /**

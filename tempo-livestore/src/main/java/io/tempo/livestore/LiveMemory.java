@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The heap that a live-store holds for its tenants, and its limit. Thread-safe. */
 final class LiveMemory {
 
-    /** However small the limit is, so much overhead does not stop the store. */
+    /** The overhead that is always allowed, however small the memory limit is. */
     private static final long MIN_OVERHEAD_LIMIT = 16 << 20;
 
     /** The share of the limit that heads and draining segments may use. */

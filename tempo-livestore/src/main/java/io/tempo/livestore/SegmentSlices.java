@@ -38,7 +38,10 @@ final class SegmentSlices {
      */
     private static final int LEAST_SPANS = 5_000;
 
-    /** Each slice repeats the names of its operations, and adds work to every job. */
+    /**
+     * The fewest spans of a finished slice. Each slice repeats the names of its operations, and
+     * adds work to every job.
+     */
     private static final int LEAST_FINISHED_SPANS = 50_000;
 
     /**
@@ -119,7 +122,9 @@ final class SegmentSlices {
         }
     }
 
-    /** Only arrivals close a slice, so without them the last one must count as closed. */
+    /**
+     * Closes the last slice if no spans are arriving, since otherwise only arrivals close a slice.
+     */
     synchronized void checkIdle(long nowMillis) {
         isIdle = nowMillis - lastArrivalMillis >= SLICE_MILLIS;
     }

@@ -29,7 +29,8 @@ public record BlockJob(
         Operation operation) {
 
     /**
-     * Keeps a job at about 20 MB. At a million spans per second these are two days on each side.
+     * The most neighbouring blocks in a job, which keeps it at about 20 MB. At a million spans per
+     * second these are two days on each side.
      */
     static final int MAX_OTHERS = 20_000;
 

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** The purpose of a job. */
 public enum JobKind {
-    /** Several blocks become one. */
+    /** Merges several blocks into one. */
     COMPACTION,
     /** Drops expired traces. */
     RETENTION,

@@ -52,7 +52,7 @@ public record Redaction(
         String waitingFor,
         String warning) {
 
-    /** Begins an obstacle that is a block which cannot be read or rewritten. */
+    /** The prefix of an obstacle that is a block which cannot be read or rewritten. */
     public static final String BLOCKED = "blocked: ";
 
     public Redaction {

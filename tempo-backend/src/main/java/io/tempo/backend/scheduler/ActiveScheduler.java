@@ -59,7 +59,10 @@ final class ActiveScheduler {
     /** A worker without a heartbeat for this long counts as dead. */
     static final Duration SILENCE = JobSource.HEARTBEAT_INTERVAL.multipliedBy(5);
 
-    /** Older no-compact flags were left behind by a crashed block-builder. */
+    /**
+     * How long a no-compact flag is respected. Older flags were left behind by a crashed
+     * block-builder.
+     */
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
 
     private final JobLock jobLock = new JobLock();

@@ -53,7 +53,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private static final Duration REDACTION_INTERVAL = Duration.ofSeconds(1);
 
-    /** Spans can fill a disk by a gigabyte a minute. */
+    /** How often the disk is checked, since spans can fill it by a gigabyte a minute. */
     private static final Duration DISK_WATCH = Duration.ofSeconds(2);
 
     private static final String PAUSED =

@@ -14,7 +14,9 @@ import java.util.Optional;
  */
 final class ForeignSchedulerDetector {
 
-    /** Tempo's job list, written every minute ({@code backend_flush_interval}). */
+    /**
+     * The name of Tempo's job list, which it writes every minute ({@code backend_flush_interval}).
+     */
     static final String STATE = "work.json";
 
     /** Tempo's scheduler counts as running for this long after its last write. */

@@ -48,7 +48,10 @@ final class MergeSelector {
      */
     private static final Duration CLOSING = Duration.ofMinutes(20);
 
-    /** Later, a block is rewritten only for others with an eighth of its traces. */
+    /**
+     * Limits rewrites: later on, a block is merged again only with others that have an eighth of
+     * its traces.
+     */
     private static final int MAX_REWRITE_FACTOR = 8;
 
     /**
@@ -64,7 +67,10 @@ final class MergeSelector {
                     .thenComparing(c -> c.meta.version())
                     .thenComparing(c -> c.meta.blockId());
 
-    /** Neighbours in time share the most traces, and give a block that few queries overlap. */
+    /**
+     * Orders blocks by time. Neighbours in time share the most traces, and give a block that few
+     * queries overlap.
+     */
     private static final Comparator<Candidate> BY_TIME =
             Comparator.comparing(Candidate::group)
                     .thenComparing(c -> c.meta.version())

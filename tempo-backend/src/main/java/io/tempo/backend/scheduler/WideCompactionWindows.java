@@ -30,7 +30,7 @@ record WideCompactionWindows(Duration recent, Duration old, long smallBytes) {
     private static final int WINDOWS_PER_RETENTION = 14;
     private static final long SMALL_BYTES = 8 << 20;
 
-    /** A size limit deletes whole blocks, so a merged block must be a small part of it. */
+    /** A merged block is at most 1/n of a size limit, since that limit deletes whole blocks. */
     private static final int BLOCKS_PER_SIZE_LIMIT = 100;
 
     /** Windows that are as long as that of {@code limits}, or as long as the retention allows. */

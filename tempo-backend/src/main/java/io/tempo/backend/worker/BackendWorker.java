@@ -37,7 +37,7 @@ public final class BackendWorker implements AutoCloseable {
 
     private static final String WAITING = "waiting for jobs: " + StandbyException.MESSAGE;
 
-    /** Attempts to report a result; they take about an hour. */
+    /** The most attempts to report a result; they take about an hour. */
     private static final int REPORTS = 360;
 
     private static final Duration LONGEST_TO_STOP = Duration.ofSeconds(5);

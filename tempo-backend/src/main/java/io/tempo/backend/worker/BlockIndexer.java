@@ -34,7 +34,10 @@ public final class BlockIndexer {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
 
-    /** Queries read the traces of a smaller block about as fast without trace copies. */
+    /**
+     * The smallest block that gets trace copies. Queries read a smaller block's traces about as
+     * fast without them.
+     */
     private static final long LEAST_COPIED_BYTES = SizeThresholds.get("copiedBlockBytes", 8 << 20);
 
     /** Heap for a fragment of a split trace while these are found. */

@@ -50,7 +50,10 @@ public final class BlockRewriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockRewriter.class);
 
-    /** Small, because each page is read once; separate from the cache of queries. */
+    /**
+     * The size of the column cache. It is small, because each page is read once, and separate from
+     * the cache of queries.
+     */
     private static final long COLUMN_CACHE_BYTES = 16 << 20;
 
     /** Memory for a split trace that a query needs whole. */

@@ -134,7 +134,10 @@ final class BlockSearch {
         }
     }
 
-    /** A damaged input fails with every neighbour, and must not make these look damaged. */
+    /**
+     * Checks the inputs first. A damaged input fails with every neighbour, and must not make these
+     * look damaged.
+     */
     private void checkInputs() throws IOException {
         filter = filters.with(List.of());
         for (BlockReader input : inputs) {

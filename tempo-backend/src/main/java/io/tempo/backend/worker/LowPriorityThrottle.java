@@ -23,7 +23,10 @@ final class LowPriorityThrottle {
     /** A job may pause for one second, plus one more for each of this many bytes of input. */
     private static final long BYTES_PER_SECOND = 4 << 20;
 
-    /** Ingest may never relent, and must not use up the pauses that queries need. */
+    /**
+     * The longest pause for a burst of other work. Ingest may never relent, and must not use up the
+     * pauses that queries need.
+     */
     private static final long BURST_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final DoubleSupplier others;

@@ -34,7 +34,10 @@ public record WorkerResources(
      */
     private static final long AMPLE_JOB_BYTES = 480 << 20;
 
-    /** Below this, the buffers that no account counts are too large a part of a job. */
+    /**
+     * The least memory of a job that runs in parallel. Below it, untracked buffers are too large a
+     * part of a job.
+     */
     private static final long LEAST_PARALLEL_JOB_BYTES = 192 << 20;
 
     /** Returns this JVM's resources. Jobs run in parallel only if each gets ample memory. */

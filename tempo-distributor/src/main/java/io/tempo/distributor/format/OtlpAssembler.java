@@ -34,7 +34,9 @@ public final class OtlpAssembler {
         void acquire(long bytes) throws RequestException;
     }
 
-    /** Each byte is in a buffer that grows by doubling, and once more in the result. */
+    /**
+     * The memory per byte: each is in a buffer that grows by doubling, and once more in the result.
+     */
     private static final int COPIES = 3;
 
     /** Heap bytes of the objects around a resource or scope. */

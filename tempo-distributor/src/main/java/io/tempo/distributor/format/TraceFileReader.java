@@ -242,7 +242,10 @@ public final class TraceFileReader {
         }
     }
 
-    /** A file that is still being written is worth reading if it has a complete record. */
+    /**
+     * Handles a file that is still being written, which is worth reading if it has a complete
+     * record.
+     */
     private void unfinished(OtlpException otherwise) throws OtlpException {
         if (pieces == 0) {
             throw otherwise;

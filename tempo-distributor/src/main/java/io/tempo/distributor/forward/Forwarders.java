@@ -46,7 +46,9 @@ public final class Forwarders implements SpanSink, AutoCloseable {
     /** Clients choose tenant ids, so a queue that gets no request for this long is released. */
     static final Duration IDLE_TIME = Duration.ofMinutes(5);
 
-    /** An empty queue takes about 1 kB, so all of them take less than 1% of the heap. */
+    /**
+     * The most queues. An empty one takes about 1 kB, so all of them take less than 1% of the heap.
+     */
     private static final long MAX_QUEUES = Runtime.getRuntime().maxMemory() >> 17;
 
     private record Target(Forwarder forwarder, MemoryAccount budget) {}

@@ -30,7 +30,7 @@ record LogObject(long floor, List<LogRecord> records) {
 
     private static final int ZSTD_LEVEL = 1;
 
-    /** Smaller objects gain nothing from compression. */
+    /** The smallest object that is compressed. Smaller ones would gain nothing. */
     private static final int MIN_COMPRESSED_BYTES = 512;
 
     /** The content of a seal, which is shorter than any other object. */

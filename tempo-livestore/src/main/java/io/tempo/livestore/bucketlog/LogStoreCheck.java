@@ -22,7 +22,10 @@ public final class LogStoreCheck {
 
     private static final int WRITERS = 4;
 
-    /** A race does not show every time, and the first round's writers still have to connect. */
+    /**
+     * The rounds of the test. A race does not show every time, and the first round's writers still
+     * have to connect.
+     */
     private static final int ROUNDS = 3;
 
     private LogStoreCheck() {}

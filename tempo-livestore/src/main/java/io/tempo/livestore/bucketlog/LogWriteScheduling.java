@@ -15,7 +15,10 @@ import java.util.concurrent.Executor;
 public record LogWriteScheduling(
         Duration interval, Duration stall, Executor writers, int parallelDeletes) {
 
-    /** Leaves time to store a request elsewhere within 5 s; SDKs give up after 10. */
+    /**
+     * After this time a write counts as stalled. That leaves time to store a request elsewhere
+     * within 5 s; SDKs give up after 10.
+     */
     private static final Duration STALL = Duration.ofSeconds(2);
 
     private static final int PARALLEL_DELETES = 8;

@@ -30,7 +30,10 @@ import java.util.regex.Pattern;
 public final class SealedLog {
     private static final Logger LOG = LoggerFactory.getLogger(SealedLog.class);
 
-    /** A writer that wins this often is running, and will soon renew its heartbeat. */
+    /**
+     * The most attempts to seal a log. A writer that wins this often is running, and will soon
+     * renew its heartbeat.
+     */
     private static final int SEAL_ATTEMPTS = 10;
 
     private static final String RESULT = "recovered.json";

@@ -31,7 +31,10 @@ record GeneratorConsumerSettings(
         boolean leaveOnClose,
         Duration sessionTimeout) {
 
-    /** Shorter than the ingestion slack, so that the next owner of a partition misses no spans. */
+    /**
+     * The session timeout. It is shorter than the ingestion slack, so that the next owner of a
+     * partition misses no spans.
+     */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(20);
 
     private static final int FETCH_BYTES = 16 << 20;

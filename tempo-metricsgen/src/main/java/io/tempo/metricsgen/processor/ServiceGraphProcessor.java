@@ -32,7 +32,7 @@ final class ServiceGraphProcessor {
 
     private static final double NANOS = 1e9;
 
-    /** Most halves arrive within two export intervals of an SDK. */
+    /** The usual wait for the other half of an edge: two export intervals of an SDK. */
     private static final long USUAL_WAIT_MILLIS = 10_000;
 
     private final SeriesRegistry registry;
@@ -300,7 +300,10 @@ final class ServiceGraphProcessor {
         }
     }
 
-    /** An entry that has already matched must not take the place of an unmatched one. */
+    /**
+     * Returns whether there is room for an already matched entry, which must not displace an
+     * unmatched one.
+     */
     private boolean isRoomForMatched() {
         return store.size() <= store.most() / 2;
     }

@@ -35,7 +35,7 @@ final class SpanNamePatterns {
     /** A part is an id if it has this many digits, or only digits. */
     private static final int DIGITS_OF_IDS = 3;
 
-    /** Shorter names have too few parts to identify the variable one. */
+    /** The fewest parts of a name in which a variable part can be identified. */
     private static final int FEWEST_PARTS = 3;
 
     /**

@@ -19,7 +19,7 @@ import java.util.List;
  */
 final class TargetInfo {
 
-    /** Further attributes of a resource are left out, and its series is marked. */
+    /** The most attributes of a resource. Further ones are left out, and its series is marked. */
     static final int MAX_ATTRIBUTES = 256;
 
     private final SeriesRegistry registry;

@@ -24,7 +24,10 @@ public final class HistogramColumn extends MetricColumn {
     private static final int COUNT = 1;
     private static final int FIRST_BUCKET = 2;
 
-    /** Trace id, value, unix milliseconds. */
+    /**
+     * The longs of one exemplar: two for the trace ID, the value, and the time in Unix
+     * milliseconds.
+     */
     private static final int EXEMPLAR_LONGS = 4;
 
     private final HistogramSettings settings;

@@ -20,7 +20,10 @@ public final class SeriesGroup {
 
     private static final int NONE = -1;
 
-    /** Small, as thousands of tenants may have only a few label sets each. */
+    /**
+     * The initial capacity, which is small since thousands of tenants may have only a few label
+     * sets each.
+     */
     private static final int MIN_CAPACITY = 2;
 
     private final SeriesRegistry registry;

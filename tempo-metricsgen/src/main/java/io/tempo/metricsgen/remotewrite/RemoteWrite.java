@@ -34,7 +34,7 @@ public final class RemoteWrite implements AutoCloseable {
 
     private static final String PATH_KEY = "metrics_generator.storage.path";
 
-    /** Aborted requests end at once. */
+    /** The wait for aborted requests, which normally end at once. */
     private static final Duration END = Duration.ofSeconds(5);
 
     private final MetricsGeneratorConfig.Storage config;

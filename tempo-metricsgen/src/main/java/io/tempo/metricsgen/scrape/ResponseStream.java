@@ -17,7 +17,9 @@ final class ResponseStream extends ByteArrayOutputStream {
 
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** Prometheus gives up a whole scrape after ten seconds by default. */
+    /**
+     * How long a client may stall. Prometheus gives up a whole scrape after ten seconds by default.
+     */
     private static final long STALL_SECONDS = 10;
 
     private final HttpResponseWriter response;

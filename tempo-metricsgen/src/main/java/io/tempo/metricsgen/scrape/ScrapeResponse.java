@@ -68,7 +68,10 @@ public final class ScrapeResponse {
         }
     }
 
-    /** Each page that is being sent holds buffers of up to half a megabyte; further ones wait. */
+    /**
+     * Limits concurrent scrapes, since each holds buffers of up to half a megabyte; further ones
+     * wait.
+     */
     private static final Semaphore PAGES = new Semaphore(32, true);
 
     private ScrapeResponse() {}

@@ -170,7 +170,10 @@ final class TextExposition implements SampleSink {
         }
     }
 
-    /** Only configured names can be invalid, so the check is all that most names cost. */
+    /**
+     * Writes a name in its legacy form. Only configured names can be invalid, so most names cost
+     * only the check.
+     */
     private void classicName(SymbolTable texts, int number, boolean metric) {
         int start = size;
         raw(texts, number);

@@ -19,7 +19,10 @@ import java.util.Optional;
  */
 final class AwaitedLiveStores {
 
-    /** Reading the reports takes several requests to Kafka, so it is not done in every step. */
+    /**
+     * How often the reports are read. That takes several requests to Kafka, so it is not done in
+     * every step.
+     */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private final RecentSpans.Holders source;

@@ -31,7 +31,10 @@ public final class OtherProcessReports {
 
     private static final Logger LOG = LoggerFactory.getLogger(OtherProcessReports.class);
 
-    /** Long enough for a crashed process to restart and replay its write-ahead log. */
+    /**
+     * How long a process may be silent: long enough for a crashed one to restart and replay its
+     * write-ahead log.
+     */
     static final Duration SILENCE = Duration.ofMinutes(5);
 
     private final SchedulerStateStore stateStore;

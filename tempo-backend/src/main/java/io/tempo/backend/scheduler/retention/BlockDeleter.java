@@ -28,7 +28,7 @@ public final class BlockDeleter {
 
     private static final long FULL_DISK_BYTES = 16 << 20;
 
-    /** Small enough that a batch is deleted within seconds of its checks. */
+    /** The blocks in a batch, few enough that they are deleted within seconds of their checks. */
     private static final int BATCH_BLOCKS = 128;
 
     /** When this scheduler first saw each block whose compaction time is in the future. */

@@ -47,13 +47,22 @@ public final class PinRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(PinRenewal.class);
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(PinRenewal.class);
 
-    /** Redactions and retention wait for a pass, so it must stay short after a restart. */
+    /**
+     * The most pins in one pass. Redactions and retention wait for a pass, so it must stay short
+     * after a restart.
+     */
     private static final int MAX_PINS_PER_PASS = 200;
 
-    /** As in the query-frontend of monolithic mode: parsed spans take many times their size. */
+    /**
+     * The size limit of a pin, as in the query-frontend of monolithic mode: parsed spans take many
+     * times their size.
+     */
     private static final long MAX_PIN_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
-    /** A trace that has outgrown the limit is never turned into objects as a whole. */
+    /**
+     * The spans that are decoded at a time, so that an oversized trace is never turned into objects
+     * as a whole.
+     */
     private static final int SPANS_AT_A_TIME = 64;
 
     private final SchedulerStateStore stateStore;

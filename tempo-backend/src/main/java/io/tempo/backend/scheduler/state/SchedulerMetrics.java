@@ -80,7 +80,8 @@ public final class SchedulerMetrics {
     }
 
     /**
-     * A planned job was not handed out: its blocks are gone or busy, or there is no room for it.
+     * Counts a planned job that was not handed out: its blocks are gone or busy, or there is no
+     * room for it.
      */
     public void dropped(TenantId tenant, JobKind kind) {
         count("jobs_dropped_total", tenant, kind);

@@ -55,7 +55,10 @@ public record SchedulerSettings(
 
     private static final int DEFAULT_CONCURRENCY = 10;
 
-    /** Far below the limit of the block list, which replaced blocks count towards as well. */
+    /**
+     * From this number on, a store has many blocks. It is far below the block list's limit, which
+     * replaced blocks count towards too.
+     */
     public static final int MANY_BLOCKS = 20_000;
 
     /** Merges are tiered unless the configuration says how many blocks one may have. */

@@ -25,7 +25,7 @@ import java.util.Optional;
  */
 final class ConfigBinder {
 
-    /** Cached, since the limits of each tenant are bound at every reload. */
+    /** Caches each record's layout, since the limits of each tenant are bound at every reload. */
     private static final ClassValue<Layout> LAYOUTS =
             new ClassValue<>() {
                 @Override

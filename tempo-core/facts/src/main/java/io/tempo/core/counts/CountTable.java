@@ -37,7 +37,7 @@ public final class CountTable {
     private static final int MIN_STRATA = 200;
     private static final int STRATUM_BYTES = 400;
 
-    /** A count, in an array that may be half empty. */
+    /** The heap bytes of one count, in an array that may be half empty. */
     private static final int STEP_BYTES = 2 * Long.BYTES;
 
     private final Map<CountKey, CountHistogram> tallies = new LinkedHashMap<>();

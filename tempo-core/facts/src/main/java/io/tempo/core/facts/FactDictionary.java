@@ -78,7 +78,7 @@ final class FactDictionary {
     /** The approximate heap size of a decoded string or span type. */
     private static final int DECODED_BYTES = 80;
 
-    /** An error type has about eight strings, so fewer of them are cached. */
+    /** The estimated size of a decoded error type, which has about eight strings. */
     private static final int DECODED_ERROR_BYTES = 8 * DECODED_BYTES;
 
     private static final int MAX_DECODED_ERRORS = MAX_DECODED / 8;

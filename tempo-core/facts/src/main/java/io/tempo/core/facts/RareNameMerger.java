@@ -33,7 +33,10 @@ final class RareNameMerger {
     /** Services are merged only beyond this number, which means that their names contain IDs. */
     static final int MAX_SERVICES = 10_000;
 
-    /** How many of them stay apart then. This leaves room for the names of their routes. */
+    /**
+     * How many services stay separate after such a merge. This leaves room for the names of their
+     * routes.
+     */
     private static final int KEPT_SERVICES = 2000;
 
     private static final String OTHER_SERVICES = "(other services)";

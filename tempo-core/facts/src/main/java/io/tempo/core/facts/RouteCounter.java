@@ -21,7 +21,10 @@ public final class RouteCounter implements RowGroupFacts.SpanVisitor {
     // Until the series are packed, their keys and cells are in several hash tables.
     private static final int CELL_BYTES = 70;
 
-    /** Only the list can merge rare routes, so it gets the counts whenever they take this much. */
+    /**
+     * The size at which the counts are passed to the accumulator, since only that can merge rare
+     * routes.
+     */
     private static final long MAX_BYTES = 8 << 20;
 
     private final TraceFacts traces;

@@ -18,7 +18,10 @@ final class SelfTimes {
     private static final int NONE = -1;
     private static final int MAX_AWAITED_SIBLINGS = 32;
 
-    /** A larger trace is sorted first, since inserting many siblings takes quadratic time. */
+    /**
+     * The most spans of a trace that is not sorted first. Inserting many siblings takes quadratic
+     * time.
+     */
     private static final int MAX_UNSORTED = 128;
 
     private final SpanDimensionsFinder types;

@@ -173,7 +173,10 @@ final class SpanDimensionsFinder {
         return hash + Double.doubleToRawLongBits(weights.of(span));
     }
 
-    /** A server that shares the id of its client has a parent even without a parent id. */
+    /**
+     * Returns whether a span is a root. A server that shares the ID of its client has a parent even
+     * without a parent ID.
+     */
     private boolean isRoot(int span) {
         return parentIds[span] == 0 && parents[span] < 0;
     }

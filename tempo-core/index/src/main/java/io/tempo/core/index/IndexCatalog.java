@@ -34,7 +34,7 @@ public final class IndexCatalog implements Cacheable {
 
     private static final int DAY_FILE_BYTES = 200;
 
-    /** A block in a day file: its id, and its place in {@link #dayFileOf}. */
+    /** The heap bytes of a block in a day file: its ID, and its place in {@link #dayFileOf}. */
     private static final int MEMBER_BYTES = 72;
 
     private final List<IndexEntry> dayFiles;

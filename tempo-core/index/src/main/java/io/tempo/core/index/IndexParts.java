@@ -29,13 +29,16 @@ import java.util.stream.Stream;
 
 /** Writes index files with all their parts. */
 final class IndexParts {
-    /** A quarter, less a margin for the heads and for a day file's longer row group numbers. */
+    /**
+     * An index's size limit as a share of its block: a quarter, less a margin for the headers and
+     * for a day file's longer row group numbers.
+     */
     private static final double SHARE_OF_BLOCK = 0.24;
 
     /** Row groups count as at least this large, so that small blocks have whole indexes too. */
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
 
-    /** Facts and rollups hold about 250 bytes of columns for each span of a slice. */
+    /** The spans in a slice. Facts and rollups hold about 250 bytes of columns for each. */
     private static final int SLICE_SPANS = 100_000;
 
     /** Each file has this part, except those of releases that counted log records as spans. */

@@ -83,13 +83,19 @@ public final class IndexStore {
      */
     private static final long ROW_GROUP_CACHE_BYTES = 16 << 20;
 
-    /** A smaller block is scanned about as fast as its index is read. */
+    /**
+     * The smallest block that is indexed when it is written. A smaller one is scanned about as fast
+     * as its index is read.
+     */
     public static final long LEAST_EARLY_BYTES = SizeThresholds.get("indexedBlockBytes", 1 << 20);
 
     /** Blocks of this size have day files of their own, which are called groups. */
     public static final long LARGE_BYTES = SizeThresholds.get("largeBlockBytes", 512 << 20);
 
-    /** A group adds at most 3% to the store. The rest of that is for its head. */
+    /**
+     * A group's size limit as a share of its blocks. A group adds at most 3% to the store,
+     * including its header.
+     */
     private static final double GROUP_SHARE = 0.0295;
 
     /**
@@ -97,13 +103,19 @@ public final class IndexStore {
      */
     private static final int MEMBER_TAIL_BYTES = 1500;
 
-    /** A member of a day file, with the locations of its pages, in an open file. */
+    /** The heap bytes of a day file's member, with the locations of its pages, in an open file. */
     private static final int MEMBER_BYTES = 2000;
 
-    /** Covers the blocks of a query over the last 15 minutes. */
+    /**
+     * How recently a block must end to count as recent. This covers the blocks of a query over the
+     * last 15 minutes.
+     */
     private static final Duration RECENT_END = Duration.ofMinutes(20);
 
-    /** A block of imported traces also ends now, but is soon in a day file. */
+    /**
+     * How recently a block must start to count as recent. A block of imported traces also ends now,
+     * but is soon in a day file.
+     */
     private static final Duration RECENT_START = Duration.ofHours(2);
 
     private final BlockStore blocks;

@@ -18,7 +18,7 @@ final class NamingRulesVersion {
     /** Each file that follows the current rules has this part, with one empty page. */
     private static final String MARKER = "naming-rules.4";
 
-    /** Release 0.13 would rebuild a file without its marker again and again. */
+    /** The marker of the previous rules. Release 0.13 would keep rebuilding a file without it. */
     private static final String PREVIOUS_MARKER = "naming-rules.3";
 
     /** Name prefixes of the parts with facts, rollups and flat tables. */

@@ -26,7 +26,7 @@ public final class LogRecordSpans {
     /** The TraceQL condition for these spans. */
     public static final String CONDITION = "name = \"" + SPAN_NAME + '"';
 
-    /** OTLP's number of their status. */
+    /** The status code of these spans, as OTLP numbers it. */
     public static final int STATUS = 1;
 
     /**

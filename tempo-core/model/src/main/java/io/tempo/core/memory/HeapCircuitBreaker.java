@@ -42,7 +42,10 @@ public final class HeapCircuitBreaker {
 
     private static final long STALLED_MILLIS = 60_000;
 
-    /** Collections are counted when they end, so a shorter time says nothing. */
+    /**
+     * The shortest window for measuring a stall. Collections are counted when they end, so a
+     * shorter one says nothing.
+     */
     private static final long LEAST_WINDOW_MILLIS = 5_000;
 
     private final MemoryPool pool;

@@ -25,7 +25,10 @@ public final class HeapTrimmer {
      */
     private static final long PAUSE_MILLIS = 30_000;
 
-    /** Under a light load, G1 may grow the heap again right after each collection. */
+    /**
+     * The least time between two collections. Under a light load, G1 may grow the heap again right
+     * after each.
+     */
     private static final long COLLECTION_SPACING_MILLIS = 60_000;
 
     /**

@@ -55,7 +55,7 @@ public final class AttributePositions {
         value.clear();
     }
 
-    /** An encoded KeyValue; nearly all are a short key, then the value, and nothing else. */
+    /** Adds an encoded KeyValue. Nearly all consist of just a short key followed by the value. */
     void add(int start, int stop) {
         byte[] b = bytes;
         if (stop - start >= 4 && b[start] == KEY_TAG && b[start + 1] >= 0) {

@@ -27,7 +27,10 @@ final class PartialSpanMerger {
     /** Zipkin's mark of a part that came without a time. */
     private static final String ABSENT_START = "otel.zipkin.absentField.startTime";
 
-    /** Spans of one id and kind that a later one is compared with; keeps the cost linear. */
+    /**
+     * The most spans of one ID and kind that a later one is compared with, which keeps the cost
+     * linear.
+     */
     private static final int MAX_COMPARED = 16;
 
     /** The position of a span's first part. */

@@ -64,7 +64,7 @@ public final class ProtoWriter {
         size += 4;
     }
 
-    /** A number without its field, for what is between {@link #begin} and {@link #end}. */
+    /** Writes a number without a tag, for a packed field between {@link #begin} and {@link #end}. */
     public void packed(long value) {
         ensure(10);
         size = Varint.put(bytes, size, value);

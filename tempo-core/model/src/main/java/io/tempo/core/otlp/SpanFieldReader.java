@@ -67,16 +67,16 @@ public final class SpanFieldReader {
     public int nameOffset;
     public int nameLength;
 
-    /** OTLP's number. */
+    /** The span kind, as OTLP numbers it. */
     public int kind;
 
-    /** Unix nanoseconds. */
+    /** The span's start, in Unix nanoseconds. */
     public long startNanos;
 
-    /** Unix nanoseconds. */
+    /** The span's end, in Unix nanoseconds. */
     public long endNanos;
 
-    /** OTLP's number. */
+    /** The status code, as OTLP numbers it. */
     public int statusCode;
 
     public int statusMessageOffset;

@@ -22,7 +22,10 @@ final class StackTraceTruncation {
                     "[\\s|]*+(Caused by|Suppressed|--->|\\[cause]"
                             + "|[\\w.$]{1,200}(Error|Exception)(:|\\s*$))");
 
-    /** Frames are indented or numbered, so such a line is another heading or part of a message. */
+    /**
+     * Matches an unindented line. Frames are indented or numbered, so it is another heading or part
+     * of a message.
+     */
     private static final Pattern UNINDENTED = Pattern.compile("[^\\s#]");
 
     private static final String GAP = "\t...\n";

@@ -13,7 +13,10 @@ import java.util.Arrays;
  */
 final class InterruptibleText implements CharSequence {
 
-    /** Cheaper matches have no checkpoint inside, and need no decoded text. */
+    /**
+     * Matches with at most this many steps have no cancellation point inside, and need no decoded
+     * text.
+     */
     private static final long MAX_STEPS = 32 * CancellationPoint.STEPS;
 
     private final String text;

@@ -12,7 +12,9 @@ final class RequiredTextScanner {
     private static final Pattern FLAGS = Pattern.compile("\\(\\?[ims]+\\)");
     private static final Pattern REPETITION = Pattern.compile("(?:[*+?]|\\{\\d+(?:,\\d*)?})\\??");
 
-    /** Bounds the cost of a search where text nearly matches everywhere. */
+    /**
+     * The longest literal, which bounds the cost of a search where text nearly matches everywhere.
+     */
     private static final int MAX_LITERAL = 32;
 
     private final String pattern;

@@ -17,12 +17,15 @@ import java.util.function.Predicate;
  * the scheduler's lease. Thread-safe.
  */
 public final class NonPeerDetector {
-    /** Ends the name under which a member holds the lease. */
+    /** The suffix of the name under which a member holds the lease. */
     public static final String MEMBER_SUFFIX = " (peer)";
 
     private static final Logger LOG = LoggerFactory.getLogger(NonPeerDetector.class);
 
-    /** A holder that misses two renewals has ended, although its lease lasts longer. */
+    /**
+     * How long a holder may be silent. One that misses two renewals has ended, although its lease
+     * lasts longer.
+     */
     private static final Duration SILENCE = Lease.RENEWAL.multipliedBy(5).dividedBy(2);
 
     private final SharedState state;

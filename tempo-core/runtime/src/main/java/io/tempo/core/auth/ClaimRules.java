@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class ClaimRules {
 
-    /** Strings that are lists of words by their specifications. */
+    /** The claims whose strings are lists of words, according to their specifications. */
     private static final Set<String> SCOPES = Set.of("scope", "scp");
 
     private record Mapping(String claim, Set<String> values, Grant grant) {}

@@ -36,7 +36,7 @@ import javax.net.ssl.SSLSocketFactory;
  */
 final class IssuerKeys implements JWKSource<SecurityContext>, AutoCloseable {
 
-    /** Bounds the time until a key that the issuer has withdrawn is noticed. */
+    /** How often the keys are refreshed, which bounds the time until a withdrawn key is noticed. */
     private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(5);
 
     /** Known keys are used for this long while the issuer is unreachable. */

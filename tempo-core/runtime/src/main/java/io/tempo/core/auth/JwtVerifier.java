@@ -35,7 +35,9 @@ final class JwtVerifier implements AutoCloseable {
 
     private static final Duration CACHE_LIFETIME = Duration.ofMinutes(1);
 
-    /** Characters of all cached tokens, which are larger than their identities. */
+    /**
+     * The cache's size, in characters of all cached tokens, which are larger than their identities.
+     */
     private static final int CACHE_SIZE = 4 << 20;
 
     private static final int MAX_LENGTH = 64 << 10;

@@ -14,7 +14,7 @@ import java.util.HexFormat;
  */
 public final class TokenSecrets {
 
-    /** Lets people and secret scanners recognize a token. */
+    /** The prefix of all secrets, by which people and secret scanners recognize a token. */
     private static final String PREFIX = "tempo_";
 
     private TokenSecrets() {}

@@ -35,7 +35,9 @@ import java.util.Optional;
 /** Posts to one server over HTTP/1.1, with its TLS settings and proxy. Thread-safe. */
 public final class HttpPoster implements AutoCloseable {
 
-    /** Longer than the collection interval, so that connections are reused. */
+    /**
+     * The idle timeout of connections. It exceeds the collection interval, so that they are reused.
+     */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);

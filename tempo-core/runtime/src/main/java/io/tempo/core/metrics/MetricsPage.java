@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  */
 public final class MetricsPage {
 
-    /** Tempo's names by those that the client writes. */
+    /** Maps the names that Prometheus' client writes to Tempo's names. */
     private static final Map<String, String> NAMES =
             Map.of(
                     "tempodb_backend_objects",

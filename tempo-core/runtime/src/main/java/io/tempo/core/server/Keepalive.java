@@ -32,7 +32,10 @@ public final class Keepalive extends ChannelDuplexHandler {
 
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    /** Intervals are counted, not timed, so a pause of this process is not blamed on the other. */
+    /**
+     * The silent intervals after which a connection is closed. They are counted, not timed, so a
+     * pause of this process does not count.
+     */
     private static final int MAX_SILENT_INTERVALS = 5;
 
     private static final AttributeKey<Boolean> ENFORCED =

@@ -38,7 +38,7 @@ import javax.security.auth.x500.X500Principal;
  */
 public final class ListenerTls {
 
-    /** HTTP/1.1 and HTTP/2 in the clear. */
+    /** No TLS: HTTP/1.1 and HTTP/2 in plain text. */
     public static final ListenerTls NONE = new ListenerTls(null, ClientAuth.NONE, null, null);
 
     private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);

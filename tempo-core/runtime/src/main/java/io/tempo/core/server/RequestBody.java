@@ -30,7 +30,7 @@ public final class RequestBody implements AutoCloseable {
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-    /** Promised lengths are believed until one in so many bytes of the budget is taken. */
+    /** Declared lengths are trusted, and reserved at once, until 1/n of the budget is taken. */
     private static final int BELIEVED_ONE_IN = 8;
 
     private final MemoryAccount budget;

@@ -20,10 +20,10 @@ import java.util.List;
  */
 public final class BlockVerifier {
 
-    /** Traces assembled at a time. */
+    /** The traces that are assembled at a time. */
     private static final int ROWS = 1 << 10;
 
-    /** Shards of the bloom filter that are reported as unreadable. */
+    /** The most shards of the Bloom filter that are reported as unreadable. */
     private static final int MAX_SHARDS = 10;
 
     private final BlockMeta meta;

@@ -66,7 +66,8 @@ public final class RowGroupNameCounter {
         private static final int SMALL_DICTIONARY_BYTES = 16 << 10;
 
         /**
-         * These names count only once in a merge, so a row group may exceed its limit by as many.
+         * The most names that are remembered. They count only once in a merge, so a row group may
+         * exceed its limit by as many.
          */
         private static final int MAX_KNOWN = MAX / 4;
 

@@ -14,10 +14,16 @@ import java.util.List;
  */
 public record RowGroupSizeEstimate(double sizePerSpan, double memoryPerSpan) {
 
-    /** A column is in memory as it was read, merged, and with the levels of its neighbours. */
+    /**
+     * The copies of a column in memory: as it was read, merged, and with the levels of its
+     * neighbours.
+     */
     private static final int COPIES = 3;
 
-    /** Assembled spans lie in arrays that grow by doubling, and have arrays for their order. */
+    /**
+     * The memory factor of assembled spans, which lie in arrays that grow by doubling, and have
+     * arrays for their order.
+     */
     private static final int ASSEMBLED_COPIES = 2;
 
     /**

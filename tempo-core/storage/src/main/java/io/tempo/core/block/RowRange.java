@@ -233,7 +233,7 @@ public final class RowRange {
         }
     }
 
-    /** A leaf without its repetition levels; of the whole row group, which this has to be. */
+    /** Reads a leaf without its repetition levels. This range must be the whole row group. */
     LeafData readDefined(int leaf) throws IOException {
         try {
             return file.readDefined(rowGroup, leaf);

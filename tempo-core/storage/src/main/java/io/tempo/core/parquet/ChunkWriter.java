@@ -49,7 +49,7 @@ final class ChunkWriter implements AutoCloseable {
     /** If a chunk's strings take this many bytes, its pages are also limited by size. */
     private static final int LARGE_STRINGS = 1 << 22;
 
-    /** A dictionary beyond this is written only if values repeat, on average, more often than. */
+    /** A dictionary above this size is written only if its values repeat often enough on average. */
     static final int LARGE_DICTIONARY = 1 << 19;
 
     private static final int LEAST_REPETITIONS = 4;

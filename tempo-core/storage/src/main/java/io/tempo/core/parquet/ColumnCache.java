@@ -101,7 +101,7 @@ public final class ColumnCache {
     /** How long these tiers keep an unused entry. */
     private static final Duration CLAIM = Duration.ofMinutes(15);
 
-    /** Shorter, since a full tier prefers what was used often to the next customer's rows. */
+    /** How long an unused selection is kept. It is short, since a full tier would prefer it to the next customer's rows. */
     private static final Duration SELECTION_CLAIM = Duration.ofMinutes(3);
 
     private volatile long maxBytes;

@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 final class ConstantChunks {
 
-    /** Longer bounds are not kept in memory with the footer. */
+    /** The longest bounds that are kept in memory with the footer. */
     private static final int MAX_BYTES = 16;
 
     private ConstantChunks() {}

@@ -7,7 +7,7 @@ import io.tempo.core.model.LittleEndian;
  */
 final class DeltaDecoder {
 
-    /** Far above what writers use (128), far below what would hurt. */
+    /** The largest accepted block size: far above what writers use (128), but small enough to be harmless. */
     private static final int MAX_BLOCK = 1 << 20;
 
     private final ByteSource in;

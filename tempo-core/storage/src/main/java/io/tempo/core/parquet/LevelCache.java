@@ -11,7 +11,7 @@ import java.util.WeakHashMap;
  */
 final class LevelCache {
 
-    /** Levels take less than this where they hardly change: too little for a part of their own. */
+    /** Levels below this size hardly change, and are too small to be compressed separately. */
     private static final int SMALL = 128;
 
     /** Levels of so many bytes are mostly those that all leaves without values share. */

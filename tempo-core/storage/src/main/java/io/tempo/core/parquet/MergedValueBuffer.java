@@ -13,7 +13,10 @@ final class MergedValueBuffer {
 
     private static final int MAX_KEPT = 1 << 24;
 
-    /** Repeated long strings may expand to far more than the size of a file. */
+    /**
+     * The limit on a leaf's text, since repeated long strings may expand to far more than the size
+     * of a file.
+     */
     private static final int MAX_TEXT = 1 << 28;
 
     private int[] ids = new int[0];

@@ -15,7 +15,7 @@ public final class RowOrder {
     /** The first part of a joined row; a run of its own. */
     static final byte FIRST_PART = 1;
 
-    /** Another part of the joined row before. */
+    /** A further part of the preceding joined row. */
     static final byte FURTHER_PART = 2;
 
     int[] source = new int[256];

@@ -24,7 +24,7 @@ public final class DurableFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(DurableFiles.class);
 
-    /** EINVAL, ENOTSUP and ENOSYS, of which Java gives only the text. */
+    /** The messages of EINVAL, ENOTSUP and ENOSYS, for which Java reports no error number. */
     private static final Set<String> UNSUPPORTED =
             Set.of("Invalid argument", "Operation not supported", "Function not implemented");
 

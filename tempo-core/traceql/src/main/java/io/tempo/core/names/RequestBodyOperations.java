@@ -26,7 +26,9 @@ public final class RequestBodyOperations {
     private static final int NONE = -1;
     private static final int SEVERAL = -2;
 
-    /** Bounds the work, also if parents form a cycle. */
+    /**
+     * The deepest search below a server span, which bounds the work even if parents form a cycle.
+     */
     private static final int MAX_DEPTH = 32;
 
     /** The operation's span for each server span; null if the table has no operation. */

@@ -108,7 +108,10 @@ public final class SqlStatementNamer {
                     .weigher((String text, String name) -> 150 + text.length() + name.length())
                     .build(CacheLoader.from(SqlStatementNamer::nameOfTemplate));
 
-    /** A look-up is several times as fast as the test for any Unicode letter or digit. */
+    /**
+     * A table of the ASCII word characters. A lookup is several times as fast as the test for any
+     * Unicode letter or digit.
+     */
     private static final boolean[] ASCII_WORD_PARTS = asciiWordParts();
 
     private SqlStatementNamer() {}

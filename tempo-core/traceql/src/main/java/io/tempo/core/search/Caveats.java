@@ -34,7 +34,10 @@ public record Caveats(List<String> partial, List<String> limited, List<String> e
     private static final String HEADER = "x-tempo-caveats";
     private static final String PARTIAL_HEADER = "x-tempo-partial";
 
-    /** Characters of one list. Proxies refuse a response with more than 4 kB of headers. */
+    /**
+     * The length limit of one list, in characters. Proxies refuse a response with more than 4 kB of
+     * headers.
+     */
     private static final int MAX_LENGTH = 900;
 
     public Caveats {

@@ -38,7 +38,10 @@ final class TableSearch {
     /** Each batch is so many times as large as the one before, which had too few matches. */
     private static final int GROWTH = 8;
 
-    /** Pages are decoded again for each batch, so after these the whole columns are. */
+    /**
+     * The most batches. Pages are decoded again for each, so after these the whole columns are
+     * decoded.
+     */
     private static final int MAX_BATCHES = 3;
 
     /**

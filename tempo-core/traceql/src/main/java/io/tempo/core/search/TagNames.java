@@ -57,7 +57,7 @@ public final class TagNames {
                     "trace:rootService",
                     "traceDuration");
 
-    /** Bounds what is held of a table's keys, which may be millions. */
+    /** The keys that are held at a time, since a table may have millions. */
     private static final int KEYS_AT_A_TIME = 4096;
 
     private final Map<AttributeScope, Set<String>> names =

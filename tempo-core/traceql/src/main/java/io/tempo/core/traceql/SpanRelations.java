@@ -175,7 +175,10 @@ public final class SpanRelations {
         };
     }
 
-    /** Only roots have a negative parent number, and a span's own parent id makes it a root. */
+    /**
+     * Returns whether a test selects roots. Only they have a negative parent number, and a span's
+     * own parent ID makes it a root.
+     */
     private static boolean isRootTest(BinaryOperation test) {
         return test.left() instanceof IntrinsicField(Intrinsic intrinsic, _)
                 && intrinsic == Intrinsic.NESTED_SET_PARENT

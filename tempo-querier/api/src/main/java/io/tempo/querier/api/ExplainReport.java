@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  */
 final class ExplainReport implements ExplainListener {
 
-    /** Sources that are reported one by one, of those looked at and of those left out. */
+    /** The most sources that are reported individually, both of those read and of those skipped. */
     static final int MAX_SOURCES = 200;
 
     private static final double NANOS_PER_MILLI = 1e6;

@@ -48,7 +48,10 @@ final class FreeTextApi {
     /** No further alternative is tried after this time: each is a search. */
     private static final Duration SUGGESTION_TIME = Duration.ofSeconds(5);
 
-    /** Each costs a lookup, and a query may chain about 200 operators. */
+    /**
+     * The most trace IDs taken from a list. Each costs a lookup, and a query may chain about 200
+     * operators.
+     */
     private static final int MAX_LISTED_IDS = 100;
 
     private static final String SCAN_LIMIT = "scan_traces=3000000";
@@ -247,7 +250,10 @@ final class FreeTextApi {
         return new Suggestions(notes, found);
     }
 
-    /** An alternative that finds nothing would otherwise scan the whole time range. */
+    /**
+     * Adds a scan limit to a query, since an alternative that finds nothing would otherwise scan
+     * the whole time range.
+     */
     private static String withScanLimit(String query) {
         return TraceQl.parse(query).hints().list().isEmpty()
                 ? query + " with (" + SCAN_LIMIT + ')'

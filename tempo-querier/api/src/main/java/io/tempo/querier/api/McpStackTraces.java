@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 final class McpStackTraces {
 
-    /** Each costs the lookup of a trace. */
+    /** The error groups in a list that get a stack trace. Each costs the lookup of a trace. */
     private static final int LISTED_GROUPS = 3;
 
     private static final int LINES_IN_LIST = 4;

@@ -137,7 +137,7 @@ final class PinApi {
                 json.put("maxPins", limits.maxPins()).put("maxBytes", limits.maxBytes()));
     }
 
-    /** A pin that cannot be read is listed all the same, so that it can be unpinned. */
+    /** Describes a pin. One that cannot be read is still listed, so that it can be unpinned. */
     private Optional<ObjectNode> describe(ApiCall call, Pin pin) {
         ObjectNode json =
                 Json.MAPPER

@@ -54,7 +54,7 @@ final class TraceApi {
             "To read all spans, raise overrides.defaults.global.max_bytes_per_trace or the tenant's"
                     + " own limit, or select fewer spans with the parameter q of /api/v2/traces";
 
-    /** Larger traces are streamed; encoded. */
+    /** The encoded size above which a trace is streamed. */
     private static final int MAX_UNSTREAMED_BYTES = 1 << 20;
 
     private final ApiContext api;

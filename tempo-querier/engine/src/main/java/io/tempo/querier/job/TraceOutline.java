@@ -35,13 +35,13 @@ public final class TraceOutline {
         START,
         /** The duration, in nanoseconds. */
         DURATION,
-        /** An id in {@link #texts}. */
+        /** The service name, as an ID in {@link #texts}. */
         SERVICE,
-        /** An id in {@link #texts}. */
+        /** The span name, as an ID in {@link #texts}. */
         NAME,
-        /** OTLP's number. */
+        /** The span kind, as OTLP numbers it. */
         KIND,
-        /** OTLP's number. */
+        /** The status code, as OTLP numbers it. */
         STATUS,
         /** The number of events. */
         EVENTS,

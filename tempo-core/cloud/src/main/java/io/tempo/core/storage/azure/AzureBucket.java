@@ -41,7 +41,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /** Implements {@link Bucket} for an Azure container. The version of an object is its ETag. */
 final class AzureBucket implements Bucket {
 
-    /** Names of metadata must be C# identifiers. */
+    /**
+     * The metadata key that marks a blob with its upload. Azure requires such keys to be C#
+     * identifiers.
+     */
     private static final String UPLOAD_MARK = "tempo_upload";
 
     private static final DownloadRetryOptions NO_RETRIES =

@@ -49,7 +49,10 @@ final class BucketClient implements AutoCloseable {
         }
     }
 
-    /** Throttling is no failure of the server, so it is retried even if retries are turned off. */
+    /**
+     * The attempts of a throttled request. Throttling is not a server failure, so it is retried
+     * even if retries are turned off.
+     */
     private static final int THROTTLED_ATTEMPTS = 5;
 
     private final Bucket bucket;

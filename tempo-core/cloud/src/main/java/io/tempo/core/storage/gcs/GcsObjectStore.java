@@ -18,7 +18,10 @@ import java.time.Duration;
 /** The object store on Google Cloud Storage, configured by {@code storage.trace.gcs}. */
 public final class GcsObjectStore extends BucketStore {
 
-    /** Begins at a second, because GCS throttles an object that is written more often. */
+    /**
+     * The back-off of retries. It begins at a second, because GCS throttles an object that is
+     * written more often.
+     */
     private static final BackoffConfig BACKOFF =
             new BackoffConfig(Duration.ofSeconds(1), Duration.ofSeconds(16));
 

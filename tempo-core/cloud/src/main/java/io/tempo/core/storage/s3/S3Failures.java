@@ -22,7 +22,7 @@ final class S3Failures {
 
     private static final int CONFLICT = 409;
 
-    /** Bad request, method not allowed, not implemented. */
+    /** The HTTP statuses for an unsupported request: bad request, method not allowed, not implemented. */
     private static final Set<Integer> UNSUPPORTED = Set.of(400, 405, 501);
 
     /** Errors that are worth a retry whatever their status is. */

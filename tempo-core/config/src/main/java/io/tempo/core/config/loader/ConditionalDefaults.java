@@ -51,7 +51,7 @@ public final class ConditionalDefaults {
                     "backend_scheduler.local_work_path",
                     "./tempo-data");
 
-    /** Bytes per second, or at once, that no machine takes. */
+    /** A rate in bytes per second, or a burst, that no machine reaches. */
     private static final long UNLIMITED_RATE = 10_000_000_000L;
 
     private static final String INGESTION = "overrides.defaults.ingestion.";

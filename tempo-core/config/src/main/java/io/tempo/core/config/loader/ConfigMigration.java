@@ -112,7 +112,10 @@ public final class ConfigMigration {
         return Optional.of(new Converted(tree.toNode(root.position()), List.copyOf(notes)));
     }
 
-    /** A reference in brackets, {@code [${NAME}]}, is valid only after it has been expanded. */
+    /**
+     * Parses the file. A reference in brackets, {@code [${NAME}]}, is valid only after it has been
+     * expanded.
+     */
     private static YamlNode.Mapping parse(String source, String yaml) {
         try {
             return YamlDocument.parse(source, yaml);
@@ -255,7 +258,7 @@ public final class ConfigMigration {
         }
     }
 
-    /** A setting that is dropped with the compactor could change how long data is kept. */
+    /** Migrates the compactor's settings, since dropping one could change how long data is kept. */
     private void compactor() {
         for (String path : List.of("compactor.compaction", "compactor")) {
             switch (tree.get(path)) {

@@ -25,7 +25,7 @@ import java.util.Optional;
  */
 public final class YamlDocument {
 
-    /** Most characters of a document. */
+    /** The length limit of a document, in characters. */
     public static final int MAX_CHARACTERS = 16 * 1024 * 1024;
 
     private static final int MAX_NODES = 1_000_000;

@@ -38,7 +38,7 @@ record RollupReader(
      */
     private static final int MAX_GAP_IN_GROUP = 96 << 10;
 
-    /** Larger reads would push everything else out of the cache. */
+    /** The largest read that is cached. Larger ones would evict everything else. */
     private static final int MAX_CACHED_BYTES = 2 << 20;
 
     private static final Map<RollupSection, Integer> MEMBERS_ORDER =

@@ -121,7 +121,10 @@ final class DeduplicationWarmUp implements AutoCloseable {
         return records.isEmpty() || records.getLast().offset() + 1 < first.offset();
     }
 
-    /** An outage ends, but a broker that answers and serves no records may never do so. */
+    /**
+     * Checks that the warm-up advances. An outage ends, but a broker that responds without serving
+     * records may never recover.
+     */
     private void checkProgress(boolean isSilent) {
         boolean again = wasSilent && isSilent;
         wasSilent = false;

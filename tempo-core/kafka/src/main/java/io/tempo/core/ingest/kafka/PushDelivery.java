@@ -58,7 +58,7 @@ final class PushDelivery {
         }
     }
 
-    /** A record is answered: the topic takes none so large, however often it is sent. */
+    /** Completes a record that the topic has refused as too large, so that a retry cannot help. */
     void tooLarge(TooLarge record) {
         synchronized (this) {
             tooLarge.add(record);

@@ -63,7 +63,7 @@ public final class SpanLogReader implements AutoCloseable {
 
     private static final Duration REBALANCE_POLL = Duration.ofMillis(50);
 
-    /** Each has a consumer with its buffers. */
+    /** The most partitions that warm up at a time. Each has a consumer with its buffers. */
     private static final int MAX_LOOK_BACKS = 4;
 
     private final String topic;

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Sends spans to one member. Thread-safe. */
 final class PeerPushes {
-    /** Longer than a member waits for its log in the bucket. */
+    /** The deadline of a push, which is longer than a member waits for its log in the bucket. */
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private static final Duration RETRY = Duration.ofSeconds(1);

@@ -43,7 +43,9 @@ public final class OverridesApi {
 
     private static final String SKIP_CHECK = "skip-conflicting-overrides-check";
 
-    /** Every process holds all documents in memory. */
+    /**
+     * The most tenants with stored overrides, since every process holds all documents in memory.
+     */
     private static final int MAX_TENANTS = 10_000;
 
     private static final int PATCH_ATTEMPTS = 5;

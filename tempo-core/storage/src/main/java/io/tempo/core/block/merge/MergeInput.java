@@ -32,7 +32,10 @@ final class MergeInput {
      */
     private static final long MEASURED_BYTES = 16 << 20;
 
-    /** Smaller traces are left to the average, which also covers their pages. */
+    /**
+     * Traces of this size are measured individually. Smaller ones use the average, which also
+     * covers their pages.
+     */
     private static final long LARGE_TRACE_BYTES = 2 << 20;
 
     private final BlockReader reader;

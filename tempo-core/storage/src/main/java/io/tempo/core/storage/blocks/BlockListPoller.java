@@ -44,7 +44,7 @@ public final class BlockListPoller implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockListPoller.class);
 
-    /** A poll that failed is made again after that, or after the interval if it is shorter. */
+    /** The delay before a failed poll is retried, unless the poll interval is shorter. */
     private static final Duration RETRY = Duration.ofSeconds(10);
 
     /** This many consecutive failures no longer count as transient. */

@@ -28,19 +28,19 @@ public final class TenantBlocks {
     private final List<CompactedBlock> compacted;
     private final BlockIdSet replaced;
 
-    /** Null until it is needed. */
+    /** The IDs of the live blocks, computed on first use. */
     private volatile Set<UUID> liveIds;
 
-    /** Null until it is needed. */
+    /** The IDs of the compacted blocks, computed on first use. */
     private volatile BlockIdSet compactedIds;
 
     /** The blocks that exist and are not live; null until it is needed. */
     private volatile Set<UUID> otherIds;
 
-    /** Null until it is needed. */
+    /** The overlaps between blocks, computed on first use. */
     private volatile List<Overlap> overlaps;
 
-    /** Null until it is needed. */
+    /** The possibly duplicate blocks, computed on first use. */
     private volatile List<PossiblyDuplicateBlock> possibleDuplicates;
 
     /**

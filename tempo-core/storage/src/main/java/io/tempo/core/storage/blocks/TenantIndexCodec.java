@@ -48,7 +48,7 @@ import java.util.zip.GZIPInputStream;
  */
 final class TenantIndexCodec {
 
-    /** Room for about half a million blocks in JSON, and more in protobuf. */
+    /** The size limit of an index: about half a million blocks in JSON, and more in protobuf. */
     static final int MAX_BYTES = 512 << 20;
 
     /** Reads one value of a longer document. */

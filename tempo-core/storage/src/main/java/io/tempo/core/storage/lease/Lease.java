@@ -95,7 +95,10 @@ public final class Lease implements AutoCloseable {
         this.renewed = clocks.now();
     }
 
-    /** A copy of the state as it was last read or written here, which each renewal does. */
+    /**
+     * Returns a copy of the state as this process last read or wrote it, which happens at each
+     * renewal.
+     */
     public synchronized ObjectNode state() {
         return found.content().state();
     }

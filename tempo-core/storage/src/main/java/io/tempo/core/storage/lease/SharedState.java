@@ -38,7 +38,7 @@ public final class SharedState {
     /** How long a holder may fail to renew the lease before others take over. */
     static final Duration SILENCE = Duration.ofSeconds(60);
 
-    /** Attempts of a change that conflicts with other writers. */
+    /** The most attempts of a change that conflicts with other writers. */
     static final int ATTEMPTS = 20;
 
     private final ObjectStore store;

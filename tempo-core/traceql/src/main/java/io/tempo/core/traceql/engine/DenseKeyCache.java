@@ -12,7 +12,10 @@ import java.util.Arrays;
  */
 final class DenseKeyCache {
 
-    /** Clearing the array must cost less than the hashing that it saves. */
+    /**
+     * The most array slots per row, so that clearing the array costs less than the hashing that it
+     * saves.
+     */
     private static final int SLOTS_A_ROW = 8;
 
     private static final int MAX_SLOTS = 1 << 20;

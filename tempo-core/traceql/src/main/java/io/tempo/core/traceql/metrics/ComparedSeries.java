@@ -34,15 +34,15 @@ final class ComparedSeries extends UnitSeries {
     private static final String META_TYPE = "__meta_type";
     private static final String NIL = "nil";
 
-    /** Values kept for each that is shown: what is frequent in all may be rare in a part. */
+    /** The values that are kept for each one shown, since a value that is frequent overall may be rare in one part. */
     private static final int KEPT_PER_SHOWN = 20;
 
     private static final int MIN_KEPT = 100;
 
-    /** Attributes of an answer. Up to twice as many are counted. */
+    /** The most attributes in a result. Up to twice as many are counted. */
     private static final int MAX_ATTRIBUTES = 1000;
 
-    /** Characters of a value; enough to tell URLs and most SQL statements apart. */
+    /** The length limit of a value, enough to distinguish URLs and most SQL statements. */
     private static final int MAX_VALUE_LENGTH = 512;
 
     private static final String ELLIPSIS = "…";

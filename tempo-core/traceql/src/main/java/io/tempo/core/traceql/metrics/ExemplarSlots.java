@@ -22,7 +22,10 @@ public final class ExemplarSlots {
     /** Aligned slots begin and end at multiples of this; only the last may end earlier. */
     public static final long QUARTER_NANOS = 900_000_000_000L;
 
-    /** Shorter axes would have too few exemplars if their slots were aligned. */
+    /**
+     * The fewest quarter hours of an axis with aligned slots. A shorter one would have too few
+     * exemplars.
+     */
     private static final int FEWEST_QUARTERS = 24;
 
     /** With fewer exemplars, the slot that anchoring costs would be missed. */

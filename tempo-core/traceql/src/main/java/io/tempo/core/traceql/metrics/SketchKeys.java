@@ -8,7 +8,7 @@ package io.tempo.core.traceql.metrics;
  */
 public final class SketchKeys {
 
-    /** Buckets are at most 0.8% wide. */
+    /** The finest scale, at which buckets are at most 0.8% wide. */
     static final int FINEST_SCALE = 7;
 
     /** The coarsest scale whose error stays below 1%. */

@@ -39,7 +39,7 @@ record DiffSpanTree(List<Node> nodes, List<Node> roots) {
                             node -> node.span.getSpanId(),
                             ByteString.unsignedLexicographicalComparator());
 
-    /** Longest path of a parent that its children's begin with. */
+    /** The length limit of a parent's path within its children's paths. */
     private static final int MAX_PATH = 1_000;
 
     /** A span with its position in the tree. */

@@ -23,7 +23,10 @@ import java.util.Set;
  */
 public final class ResponseTruncator {
 
-    /** Leaves room for the notice and the JSON-RPC envelope within 50 kB. */
+    /**
+     * The size limit of a response, which leaves room for the notice and the JSON-RPC envelope
+     * within 50 kB.
+     */
     public static final int MAX_BYTES = 47_000;
 
     /**

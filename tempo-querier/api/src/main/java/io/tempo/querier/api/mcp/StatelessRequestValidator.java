@@ -21,7 +21,7 @@ final class StatelessRequestValidator {
     static final String REVISION_HEADER = "mcp-protocol-version";
     private static final String REVISION_KEY = "io.modelcontextprotocol/protocolVersion";
 
-    /** Tools and documents change only with an upgrade. */
+    /** How long clients may cache tools and documents, which change only with an upgrade. */
     private static final Duration CACHED = Duration.ofMinutes(5);
 
     private StatelessRequestValidator() {}

@@ -34,7 +34,7 @@ public final class ApiException extends Exception {
         return new ApiException(HttpStatus.BAD_REQUEST, cause.getMessage(), cause.getCause());
     }
 
-    /** This error, with a note if it reports as absent what may only be unreadable. */
+    /** Returns this error, with a note if the data that it reports as absent may only be unreadable. */
     public ApiException given(Caveats caveats) {
         return status.equals(HttpStatus.NOT_FOUND) && caveats.isPartial()
                 ? new ApiException(status, getMessage() + ". " + dataIsMissing(caveats))

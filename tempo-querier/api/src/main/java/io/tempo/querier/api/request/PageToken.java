@@ -24,7 +24,10 @@ public record PageToken(int question, TimeWindow window, SearchPage page) {
 
     public static final String PARAMETER = "page";
 
-    /** Asks for the first page, and for a token. Strict clients of Tempo refuse unknown fields. */
+    /**
+     * The token that requests the first page and a next-page token. Without it none is sent, since
+     * Tempo's strict clients refuse unknown fields.
+     */
     public static final String FIRST = "first";
 
     /**

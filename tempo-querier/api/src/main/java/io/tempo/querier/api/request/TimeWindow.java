@@ -20,7 +20,7 @@ public record TimeWindow(long startSeconds, long endSeconds) {
 
     private static final long MAX_SECONDS = 0xFFFFFFFFL;
 
-    /** Grafana asks for its menus without a range, and they should list quiet services too. */
+    /** The default window of tag queries. Grafana requests its menus without a range, and they should list quiet services too. */
     private static final Duration TAGS = Duration.ofDays(1);
 
     /** The window that covers all time. */

@@ -31,7 +31,7 @@ record FreeTextComparison(String key, String operator, String value) {
 
     private static final String SERVICE = "resource.service.name";
 
-    /** Used where no attribute has such a key. */
+    /** Short names of fields, which apply where no attribute has such a key. */
     private static final Map<String, String> SHORT_NAMES =
             Map.of("service", SERVICE, "service.name", SERVICE, "operation", "name");
 

@@ -29,7 +29,7 @@ record Negations(List<String> conditions, String rest) {
 
     private static final String VALUE = STRING + "|'[^']*+'|";
 
-    /** Groups 1 to 3 are key, operator and value, if it is a comparison. */
+    /** Matches one term. If it is a comparison, groups 1 to 3 are its key, operator and value. */
     private static final Pattern TERM =
             Pattern.compile(
                     KEY_AND_OPERATOR

@@ -100,7 +100,7 @@ public record TraceIdText(String digits, boolean isCertain) {
 
     private static final Pattern LISTED = Pattern.compile("\\p{XDigit}{15,32}");
 
-    /** Order numbers, and a trace id with a span id. */
+    /** Matches lists that are not trace IDs: order numbers, and a trace ID with a span ID. */
     private static final Pattern OTHER_LIST =
             Pattern.compile("(\\d{1,31}+ ?)++|\\p{XDigit}{32} \\p{XDigit}{16}");
 

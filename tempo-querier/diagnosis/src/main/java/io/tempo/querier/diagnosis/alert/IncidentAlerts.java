@@ -38,7 +38,8 @@ import java.util.function.Supplier;
 public final class IncidentAlerts implements AutoCloseable {
 
     /**
-     * A search mostly waits for the object store, and a slow tenant must not hold up the others.
+     * The tenants that are searched at a time. A search mostly waits for the object store, and a
+     * slow tenant must not delay the others.
      */
     private static final int CONCURRENT_SEARCHES = 4;
 

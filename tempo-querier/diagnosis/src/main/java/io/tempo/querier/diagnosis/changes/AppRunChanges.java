@@ -30,7 +30,10 @@ final class AppRunChanges {
     /** The same limit for all traces, which include those of frequent jobs. */
     static final int MAX_TRACES = 5000;
 
-    /** A single request cannot show that a number of calls is constant. */
+    /**
+     * The fewest requests of a run, since a single one cannot show that a number of calls is
+     * constant.
+     */
     static final int MIN_REQUESTS = 2;
 
     private static final String NEW_ERROR = "new error in ";

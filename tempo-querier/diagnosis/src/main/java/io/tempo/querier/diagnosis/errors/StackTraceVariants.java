@@ -22,14 +22,15 @@ import java.util.Map;
 final class StackTraceVariants {
 
     /**
-     * Stack traces are long. This many miss one that a tenth of the errors have in 0.5% of cases.
+     * The traces that are read, which are few because stack traces are long. They miss a variant
+     * that a tenth of the errors have in 0.5% of cases.
      */
     private static final int TRACES = 50;
 
     /** The sample is smaller if stack traces as long as an example's would exceed this. */
     private static final int MAX_BYTES = 2 << 20;
 
-    /** A span and its logged exceptions. */
+    /** The spans that are read of each trace: a span and its logged exceptions. */
     private static final int SPANS_PER_TRACE = 3;
 
     private static final String KEY = "exception.stacktrace";

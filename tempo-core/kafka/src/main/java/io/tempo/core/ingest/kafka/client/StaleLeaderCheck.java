@@ -27,7 +27,10 @@ public final class StaleLeaderCheck implements AutoCloseable {
     /** How long a partition's followers are waited for, while the other partitions wait too. */
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    /** Brokers may have moved, or a step of the clock may have stalled the client. */
+    /**
+     * After this time the check reconnects: brokers may have moved, or a clock step may have
+     * stalled the client.
+     */
     private static final Duration RECONNECT_AFTER = Duration.ofSeconds(10);
 
     private static final int POLL_MILLIS = 50;

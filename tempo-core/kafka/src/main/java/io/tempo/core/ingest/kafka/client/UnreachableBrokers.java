@@ -22,7 +22,9 @@ import java.util.Map;
  */
 final class UnreachableBrokers {
 
-    /** Limits the time that a diagnosis takes in a large cluster. */
+    /**
+     * The most brokers that are tested, which limits the time that this takes in a large cluster.
+     */
     private static final int MAX_NODES = 3;
 
     private UnreachableBrokers() {}
