@@ -10,7 +10,7 @@ const SHORT_NAMES = new Map([
   ['service.name', 'resource.service.name'],
   ['operation', 'name'],
 ]);
-/** A brace, unless it begins a logged record. The server's `TypedText` has the same rule. */
+/** A brace, unless it begins a logged record. The server's `FreeTextTranslator` has the same rule. */
 const TRACEQL =
   /^[\s(]*\{(?!\s*(("[^"]*"|'[^']*')\s*:|(?=.*[\da-f]{16})(trace_?id=\w|\w[\w.-]*(:\s(?!\s*\w+\s*[=!<>])|=[^,"'`&|(}]*, ?[\w.-]+=))))/is;
 const NUMBER = /^-?(\d+\.?\d*|\.\d+)$/;

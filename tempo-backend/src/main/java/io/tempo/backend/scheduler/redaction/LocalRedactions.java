@@ -134,8 +134,10 @@ public final class LocalRedactions {
     }
 
     /**
-     * Requests are forgotten after their spans have left the blocks, and before the redaction says
-     * so. A process that starts later must not forget anything: its mark covers later requests.
+     * Returns whether this process may now forget the ingest requests by which it recognizes
+     * retries. That is safe once their spans have left the blocks, and only until the redaction
+     * reports the traces as hidden. Users may then send the traces again, and a process that starts
+     * after that would also forget these new requests.
      */
     private static boolean mayForget(Redaction redaction, Progress own) {
         return own.requests != null && redaction.rewritten() != null && redaction.hidden() == null;

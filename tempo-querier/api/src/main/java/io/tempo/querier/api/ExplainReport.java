@@ -119,8 +119,10 @@ final class ExplainReport implements ExplainListener {
     }
 
     /**
-     * Creates a report that may cover data outside the window, since the diagnosis also reads
-     * baselines.
+     * Creates a report on a query with the given window.
+     *
+     * @param readsOnlyWindow whether data outside the window is listed as left out; false for the
+     *     diagnosis, which also reads baselines
      */
     ExplainReport(long startNanos, long endNanos, boolean readsOnlyWindow) {
         this.readsOnlyWindow = readsOnlyWindow;

@@ -5,7 +5,7 @@
  * <p>The main groups of classes, each with the one to read first:
  *
  * <ul>
- *   <li>A query: {@code QueryFrontend}, with {@code QuerySession} and {@code Sources}.
+ *   <li>A query: {@code QueryFrontend}, with {@code QuerySession} and {@code TenantSources}.
  *   <li>Planning and running jobs: {@code QueryRun}, with {@code JobPlanner} and {@code
  *       ResultCache}.
  *   <li>Merging results: {@code ResultMerger}, with {@code SearchMerger}, {@code SeriesMerger} and

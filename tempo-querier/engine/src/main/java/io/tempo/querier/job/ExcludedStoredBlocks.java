@@ -38,7 +38,7 @@ public final class ExcludedStoredBlocks {
     private final Predicate<UUID> older;
     private final Naming naming;
 
-    /** Names the blocks on demand; null except in a frontend that does so. */
+    /** Lists the blocks if there are too many to send with each job; otherwise null. */
     private final StoredSections onDemand;
 
     /** Which of the stored blocks a job lists. */

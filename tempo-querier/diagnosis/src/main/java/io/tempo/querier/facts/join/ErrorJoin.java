@@ -35,11 +35,11 @@ import java.util.stream.IntStream;
  * that answered it. Each fragment by itself reports an error that began in its span. The join finds
  * that the client only passed on the server's error, and keeps only the server's.
  *
- * <p>An index lacks most texts and times, so the join can reproduce the result of {@code Cause},
- * which sees the full spans, only in simple cases. In other cases, such as a time-out whose callee
- * was still running, the join guesses and marks its result as not sure. A result is sure only if
- * each call between two fragments is such a simple case, and {@link #isPlain} holds for the whole
- * trace.
+ * <p>An index lacks most texts and times, so the join can reproduce the result of {@code
+ * RootCauseFinder}, which sees the full spans, only in simple cases. In other cases, such as a
+ * time-out whose callee was still running, the join guesses and marks its result as not sure. A
+ * result is sure only if each call between two fragments is such a simple case, and {@link
+ * #isPlain} holds for the whole trace.
  */
 final class ErrorJoin {
     /**

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 
 /**
  * Compares the join of a split trace with the rows of the whole trace, which have the verdict of
- * {@code Cause}. {@code -Dtest.seed} and {@code -Dtrees} choose other random trees.
+ * {@code RootCauseFinder}. {@code -Dtest.seed} and {@code -Dtrees} choose other random trees.
  */
 class ErrorJoinProperties {
     private static final int TREES = Integer.getInteger("trees", 2_000);
