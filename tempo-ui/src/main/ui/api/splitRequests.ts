@@ -1,7 +1,7 @@
 // A request with two server spans counts twice if these are in different fragments of its trace. Joining split traces
 // is slow and few services have such requests, so the page first asks the rollups whether it is needed.
 
-import { conditionText, filterOf, FULL_SERVICE } from '../query/conditions';
+import { conditionText, filterOf, FULL_SERVICE, OPERATION } from '../query/conditions';
 import { REQUEST_FAILED, REQUESTS } from '../query/spanFilters';
 import { shared } from '../state/cache';
 import { countsExactly } from '../state/estimates';
@@ -13,8 +13,11 @@ import { SERVICE } from './releases';
 import { measurable } from './server';
 import { isBusy } from './settled';
 
-const UNJOINED = 'join=false';
+/** Matches only among the hints at the end of a query, since a filter may have the same text in quotes. */
+const UNJOINED_HINT = /join=false(?=[\w=, ]*\)$)/;
 const ENTRIES = '(kind = server || kind = consumer)';
+/** The consumer spans that may only receive messages for others. Rollups have the names of spans, but no attributes. */
+const RECEIVES = `kind = consumer && ${OPERATION} =~ "(?i).*(receive|poll).*"`;
 
 /** The spans that may belong to a request in another fragment. Rollups have a view with exactly these conditions. */
 const OPEN =
@@ -40,8 +43,7 @@ export async function countingOnce<T>(
   ask: (query: string) => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  const hint = query.lastIndexOf(UNJOINED);
-  if (hint < 0 || !query.includes(REQUESTS)) {
+  if (!UNJOINED_HINT.test(query) || !query.includes(REQUESTS)) {
     return ask(query);
   }
   const services = (filterOf(query) ?? []).filter(({ field }) => [SERVICE, FULL_SERVICE].includes(field));
@@ -55,7 +57,7 @@ export async function countingOnce<T>(
     reportEstimate(signal);
     reportNote(signal, 'The counts are estimates: a request whose spans are stored apart may count twice.');
   }
-  return counting === 'joined' ? ask(query.slice(0, hint) + query.slice(hint).replace('false', 'true')) : plain;
+  return counting === 'joined' ? ask(query.replace(UNJOINED_HINT, 'join=true')) : plain;
 }
 
 async function countingFor(open: string, { start, end }: Range, signal: AbortSignal): Promise<Counting> {
@@ -63,7 +65,7 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   const isAtLimit = (await measurable({ start, end: end + MARGIN_SECONDS })).only !== undefined;
   const range = { start, end: mayJoin && !isAtLimit ? end + MARGIN_SECONDS : end };
   const count = (spans: string, ...by: string[]) =>
-    valuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (${UNJOINED})`, range, signal);
+    valuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (join=false)`, range, signal);
   const suspects = await count(open, FULL_SERVICE);
   if (suspects.length === 0) {
     return 'unjoined';
@@ -71,23 +73,31 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   if (countsExactly()) {
     return 'joined';
   }
-  const entries = await count(ENTRIES, FULL_SERVICE, REQUEST_FAILED.field);
-  if (!suspects.some((suspect) => mayNest(suspect, entries))) {
+  const [entries, receives] = await Promise.all([
+    count(ENTRIES, FULL_SERVICE, 'kind', REQUEST_FAILED.field),
+    count(RECEIVES, FULL_SERVICE),
+  ]);
+  if (!suspects.some((suspect) => mayNest(suspect, entries, receives))) {
     return 'unjoined';
   }
   return mayJoin && sum(entries) <= MAX_TRACES ? 'joined' : 'estimated';
 }
 
 /**
- * Whether a service is seen to have several spans for a request, or has too few requests to rule that out.
+ * Whether a service is seen to have several spans for a request, or has too few requests to rule that out. If its jobs
+ * are long, no fragment has both spans of one, so it suffices that it has `receive` spans and other consumer spans.
  *
  * @param open the number of the service's open spans
- * @param entries the server and consumer spans of all services, by service and `span:requestOutcome`
+ * @param entries the server and consumer spans of all services, by service, kind and `span:requestOutcome`
+ * @param receives the `receive` spans of all services, by service
  */
-function mayNest(open: Series, entries: Series[]): boolean {
-  const own = entries.filter((one) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE));
+function mayNest(open: Series, entries: Series[], receives: Series[]): boolean {
+  const isOwn = (one: Series) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE);
+  const own = entries.filter(isOwn);
+  const received = sum(receives.filter(isOwn));
   return (
     own.some((one) => !labelOf(one, REQUEST_FAILED.field)) ||
+    (received > 0 && received < sum(own.filter((one) => labelOf(one, 'kind') === 'consumer'))) ||
     (sum(own) - 2 * sum([open]) < ENOUGH_WHOLE && sum([open]) < ENOUGH_OPEN)
   );
 }

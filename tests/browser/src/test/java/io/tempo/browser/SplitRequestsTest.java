@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -100,6 +101,37 @@ class SplitRequestsTest {
         browser.see(".chart:nth-child(1)", "400 in all");
         assertThat(joins(browser)).isFalse();
         assertThat(browser.count(".note, .working a")).isZero();
+    }
+
+    @Test
+    void longJobsCountOnceAmongManyWholeRequests(Browser browser) throws Exception {
+        for (int i = 0; i < 200; i++) {
+            shop.root("worker", "GET /status", start, 1).finish();
+        }
+        for (int i = 0; i < 10; i++) {
+            Shop.Made receive =
+                    shop.root("worker", "jobs receive", start, 1).of(SPAN_KIND_CONSUMER);
+            receive.with(Shop.text("messaging.operation", "receive"));
+            receive.call("worker", "late", 2, 5).of(SPAN_KIND_CONSUMER);
+            receive.finish();
+        }
+        send(Split.SEGMENTS);
+
+        open(browser, "");
+        browser.see(".chart:nth-child(1)", "210 in all");
+    }
+
+    @Test
+    void textInAFilterIsNotTakenForAHint(Browser browser) throws Exception {
+        Shop.Made root = shop.root("web", "join=false", start, 10);
+        root.call("web", "late", 1, 5).of(SPAN_KIND_SERVER);
+        root.finish();
+        send(Split.SEGMENTS);
+
+        String query = "{ trace:rootName = \"join=false\" }";
+        open(browser, "&of=requests&q=" + URLEncoder.encode(query, UTF_8));
+
+        browser.see(".chart:nth-child(1)", "1 in all");
     }
 
     @Test

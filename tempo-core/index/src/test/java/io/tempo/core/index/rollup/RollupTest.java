@@ -93,6 +93,10 @@ class RollupTest {
                         "({ status = error } && " + one + ") | " + one + " | count_over_time()",
                         REQUESTS + " | count_over_time() by (name, status)",
                         "{ " + OPEN_REQUESTS + " } | count_over_time() by (span:service)",
+                        "{ (kind = server || kind = consumer) } | count_over_time()"
+                                + " by (span:service, kind, span:requestOutcome)",
+                        "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }"
+                                + " | count_over_time() by (span:service)",
                         REQUESTS + " | quantile_over_time(duration, .5, .95, .99)",
                         "{ span:callTarget != \"\" }"
                                 + " | count_over_time() by (span:parentService, span:service)",
