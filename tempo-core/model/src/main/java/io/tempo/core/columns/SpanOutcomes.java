@@ -230,21 +230,28 @@ public final class SpanOutcomes {
     }
 
     /** Whether the error of a span with HTTP 304 is that answer, or says nothing else. */
-    private boolean reportsNotModified(int span) {
+    private boolean reportsNotModified(int span, BitSet byErrorType) {
         String message = statusMessage(span);
-        return SemanticConventions.isNotModified(message)
+        return byErrorType.get(span)
+                || SemanticConventions.isNotModified(message)
                 || allExceptions(span, "exception.type", SemanticConventions::isNotModified)
                 || allExceptions(span, "exception.message", SemanticConventions::isNotModified)
-                || (message.isEmpty() && !allExceptions(span, "exception.type", _ -> true));
+                || (message.isEmpty()
+                        && !allExceptions(span, "exception.type", _ -> true)
+                        && !allExceptions(span, "exception.message", _ -> true));
     }
 
     private void readStatuses() {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
         BitSet notModified = notModified();
+        BitSet byErrorType = new BitSet();
+        if (hasNotModified) {
+            mark(SemanticConventions.ERROR_TYPE, SemanticConventions::isNotModified, byErrorType);
+        }
         for (int span = 0; span < ids.length; span++) {
             if (statuses[span] == STATUS_ERROR
                     && ids[span] <= OK
-                    && !(notModified.get(span) && reportsNotModified(span))) {
+                    && !(notModified.get(span) && reportsNotModified(span, byErrorType))) {
                 ids[span] = FAILED;
             } else if (statuses[span] == STATUS_OK
                     && (ids[span] == UNDECIDED

@@ -163,6 +163,33 @@ class SpanMeaningsTest {
         assertThat(source.count("{ span:outcome = `" + outcome + "` }")).isOne();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "304, 304, ok",
+        "304, NotModified, ok",
+        "304, ECONNRESET, failed",
+        "200, 304, failed"
+    })
+    void theErrorTypeCanNameTheStatus304(String status, String type, String outcome) {
+        Call read = client("flags", 1).failing("UnknownError");
+        source.add(1000, 1, read.with(STATUS, status).with("error.type", type));
+
+        assertThat(source.count("{ span:outcome = `" + outcome + "` }")).isOne();
+    }
+
+    @Test
+    void theStatus304ExcusesNoOtherExceptionWithoutAType() {
+        Call read =
+                client("flags", 1)
+                        .failing("-")
+                        .with(span -> span.getStatusBuilder().clearMessage());
+        Call thrown = thrown(read.with(STATUS, "304"), "", "connection reset");
+        source.add(1000, 1, thrown.with(span -> span.getEventsBuilder(0).removeAttributes(0)));
+
+        assertThat(source.count("{ event.exception.message != nil && span:outcome = `failed` }"))
+                .isOne();
+    }
+
     @Test
     void aClientThatHangsUpHidesNoOtherFailure() {
         Call download = server("media", 1).failing("Broken pipe");
