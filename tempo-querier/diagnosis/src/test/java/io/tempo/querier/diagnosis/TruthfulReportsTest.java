@@ -117,6 +117,22 @@ class TruthfulReportsTest {
     }
 
     @Test
+    void errorsAfterASlowPhaseAreNamedOnce() throws Exception {
+        add(700, _ -> cached(5, ""));
+        for (int second = 700; second < 1500; second++) {
+            String error = second < 900 ? "i/o timeout" : "connection refused";
+            boolean fails = second < 900 || (second >= 1100 && second < 1200);
+            boolean isSlow = second >= 900 && second < 1100;
+            source.add(START + second, 1, cached(isSlow ? 900 : 5, fails ? error : ""));
+        }
+
+        assertThat(incidentsAt(1499).getFirst().consequences())
+                .containsExactly(
+                        "From 10:15:00 UTC, redis is slow for web: 5 ms → 900 ms",
+                        "From 10:18:20 UTC, redis refuses connections");
+    }
+
+    @Test
     void anOutageBeginsAndEndsWithItsSlowPhases() throws Exception {
         add(
                 1500,

@@ -183,8 +183,13 @@ final class IncidentDescriber {
         Anomaly cause = found.cause();
         Map<String, Long> phases = errors.outages();
         phases.remove(found.title());
+        List<Long> outages = List.copyOf(phases.values());
         for (DetectedIncident phase : Iterables.skip(detected.phases(), 1)) {
-            if (!phase.cause().equals(cause) && errors.isConfirmed(phase.cause())) {
+            boolean isNamed =
+                    phase.cause() instanceof ErrorAnomaly
+                            && outages.stream()
+                                    .anyMatch(at -> at >= phase.start() && at < phase.end());
+            if (!isNamed && !phase.cause().equals(cause) && errors.isConfirmed(phase.cause())) {
                 Anomaly own = phase.fault().inOneRoute(phase.cause(), Anomaly.class);
                 phases.merge(wording.consequence(own), own.period().startSecond(), Math::min);
             }
