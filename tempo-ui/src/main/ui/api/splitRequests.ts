@@ -8,10 +8,11 @@ import { countsExactly } from '../state/estimates';
 import type { Range } from '../state/range';
 import { reportEstimate, reportNote } from '../state/work';
 import { MAX_TRACES } from './diagnosis';
-import { labelOf, valuesOf, type Series } from './metrics';
+import { labelOf, valuesOf as storedValuesOf, type MetricsAnswer, type Series } from './metrics';
 import { SERVICE } from './releases';
 import { measurable } from './server';
 import { isBusy } from './settled';
+import * as traffic from './traffic';
 
 /** Matches only among the hints at the end of a query, since a filter may have the same text in quotes. */
 const UNJOINED_HINT = /join=false(?=[\w=, ]*\)$)/;
@@ -36,8 +37,18 @@ const KEPT_MILLIS = 2000;
 
 type Counting = 'unjoined' | 'joined' | 'estimated';
 
+/** As {@link traffic.seriesOf}, but a request counts once. */
+export function seriesOf(query: string, range: Range, signal: AbortSignal): Promise<MetricsAnswer> {
+  return countingOnce(query, range, (text) => traffic.seriesOf(text, range, signal), signal);
+}
+
+/** As {@link traffic.valuesOf}, but a request counts once. */
+export function valuesOf(query: string, range: Range, signal: AbortSignal): Promise<Series[]> {
+  return countingOnce(query, range, (text) => traffic.valuesOf(text, range, signal), signal);
+}
+
 /** Asks a metrics query, and again with split traces joined if it may have counted a request twice. */
-export async function countingOnce<T>(
+async function countingOnce<T>(
   query: string,
   range: Range,
   ask: (query: string) => Promise<T>,
@@ -65,7 +76,7 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   const isAtLimit = (await measurable({ start, end: end + MARGIN_SECONDS })).only !== undefined;
   const range = { start, end: mayJoin && !isAtLimit ? end + MARGIN_SECONDS : end };
   const count = (spans: string, ...by: string[]) =>
-    valuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (join=false)`, range, signal);
+    storedValuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (join=false)`, range, signal);
   const suspects = await count(open, FULL_SERVICE);
   if (suspects.length === 0) {
     return 'unjoined';

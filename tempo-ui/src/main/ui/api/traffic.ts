@@ -8,7 +8,6 @@ import { reportNote } from '../state/work';
 import { askJson } from './client';
 import * as stored from './metrics';
 import { settled } from './settled';
-import { countingOnce } from './splitRequests';
 
 const REMEMBERED_MS = 60_000;
 const HINT = 'extrapolate=true';
@@ -19,13 +18,11 @@ export function seriesOf(
   signal: AbortSignal,
   step?: number,
 ): Promise<stored.MetricsAnswer> {
-  const ask = (text: string) => stored.seriesOf(text, range, signal, step);
-  return countingOnce(query, range, (text) => weighted(text, ask, signal), signal);
+  return weighted(query, (text) => stored.seriesOf(text, range, signal, step), signal);
 }
 
 export function valuesOf(query: string, range: Range, signal: AbortSignal): Promise<stored.Series[]> {
-  const ask = (text: string) => stored.valuesOf(text, range, signal);
-  return countingOnce(query, range, (text) => weighted(text, ask, signal), signal);
+  return weighted(query, (text) => stored.valuesOf(text, range, signal), signal);
 }
 
 /** Whether the answers for the current view are estimates, and not counts of the stored traces. */

@@ -5,7 +5,7 @@ import type { Incident } from '../../api/incidents';
 import { labelOf, occupied, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
 import { isBusy } from '../../api/settled';
-import { seriesOf } from '../../api/traffic';
+import { seriesOf } from '../../api/splitRequests';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { Loading, Problem } from '../../parts/Parts';

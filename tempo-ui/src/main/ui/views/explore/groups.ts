@@ -1,7 +1,7 @@
 import { labelLiteral, labelOf, SMALL_SCAN, spansIn, stepOf, type MetricsAnswer, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
+import { seriesOf, valuesOf } from '../../api/splitRequests';
 import { fieldValues } from '../../api/tags';
-import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
 import {
   conditionText,

@@ -1,5 +1,5 @@
 import { spansIn, type Series } from '../../api/metrics';
-import { seriesOf } from '../../api/traffic';
+import { seriesOf } from '../../api/splitRequests';
 import { failedAmong } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { isFailed, joinHint } from './groups';
