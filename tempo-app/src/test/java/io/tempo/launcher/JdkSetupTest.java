@@ -172,6 +172,18 @@ final class JdkSetupTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"./tempo demo", "./build verify"})
+    void aJarThatComesOutTheSameIsNotBuiltAgain(String command) throws Exception {
+        jdk("jvm/25", 25);
+        script("tempo-app/target/tempo.jar", "unchanged");
+        script("tempo-app/target/tempo.sources", "of other sources");
+        run(0, "touch -t 200001010000 tempo-app/target/tempo.jar");
+
+        assertThat(run(0, command)).contains("model [1/2]");
+        assertThat(run(0, "./tempo demo")).doesNotContain("model [1/2]");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"Jar", "Query", "Other"})
     void verifyTestsEachGroupOfModulesOnceAndFailsIfOneFails(String group) throws Exception {
         jdk("jvm/25", 25);
