@@ -239,7 +239,10 @@ record PageRequests(
             get(
                     api,
                     route,
-                    count.formatted("{ " + entries + " }", "span:service, span:requestOutcome"));
+                    count.formatted(
+                            "{ " + entries + " }", "span:service, kind, span:requestOutcome"));
+            String receives = "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }";
+            get(api, route, count.formatted(receives, "span:service"));
         }
     }
 
