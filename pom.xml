@@ -22,9 +22,9 @@
     <module>tempo-backend</module>
     <module>tempo-ui</module>
     <module>tempo-app</module>
-    <module>tempo-junit</module>
     <module>tests/integration</module>
     <module>tests/browser</module>
+    <module>tempo-junit</module>
     <module>tests/hosts</module>
     <module>tests/mutation</module>
     <module>benchmarks</module>
@@ -90,9 +90,9 @@
     <test.triesPercent>10</test.triesPercent>
     <tempo.example.skip>true</tempo.example.skip>
     <!-- "./build verify" tests three groups of modules side by side, and skips the other two in each run. The query tests are those
-         of tempo-querier and tests/browser; the jar tests those of tests/integration and tempo-junit. -->
+         of tempo-querier; the server tests those of tests/integration, tests/browser and tempo-junit. -->
     <tempo.skipQueryTests>false</tempo.skipQueryTests>
-    <tempo.skipJarTests>false</tempo.skipJarTests>
+    <tempo.skipServerTests>false</tempo.skipServerTests>
     <tempo.skipOtherTests>false</tempo.skipOtherTests>
     <skipTests>${tempo.skipOtherTests}</skipTests>
     <!-- The profile "coverage" sets it. -->
@@ -447,7 +447,7 @@
     <!-- Leaves out property tests (QuickSuite) and the tag "slow". Modules whose tests need servers or browsers skip them all. -->
     <profile>
       <id>quick</id>
-      <properties><tempo.skipJarTests>true</tempo.skipJarTests></properties>
+      <properties><tempo.skipServerTests>true</tempo.skipServerTests></properties>
       <build>
         <plugins>
           <plugin>
@@ -465,7 +465,7 @@
       <id>mutation</id>
       <properties>
         <tempo.skipQueryTests>true</tempo.skipQueryTests>
-        <tempo.skipJarTests>true</tempo.skipJarTests>
+        <tempo.skipServerTests>true</tempo.skipServerTests>
         <tempo.skipOtherTests>true</tempo.skipOtherTests>
       </properties>
     </profile>

@@ -12,7 +12,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <server.folder>${project.basedir}/../tempo-app/target</server.folder>
-    <skipTests>${tempo.skipJarTests}</skipTests>
+    <skipTests>${tempo.skipServerTests}</skipTests>
   </properties>
 
   <!-- Nothing here may reach a user's class path. -->

@@ -13,7 +13,7 @@
   <properties>
     <!-- They share a browser. -->
     <tempo.test.classes>same_thread</tempo.test.classes>
-    <skipTests>${tempo.skipQueryTests}</skipTests>
+    <skipTests>${tempo.skipServerTests}</skipTests>
   </properties>
 
   <dependencies>
@@ -39,11 +39,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>quick</id>
-      <properties><skipTests>true</skipTests></properties>
-    </profile>
-  </profiles>
 </project>

@@ -17,7 +17,7 @@
     <tempo.test.parallelism>4</tempo.test.parallelism>
     <!-- The collector of a server; the heap is larger because several servers share it. -->
     <tempo.test.heap>-Xmx2g -XX:+UseParallelGC</tempo.test.heap>
-    <skipTests>${tempo.skipJarTests}</skipTests>
+    <skipTests>${tempo.skipServerTests}</skipTests>
   </properties>
 
   <dependencies>

@@ -184,7 +184,7 @@ final class JdkSetupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Jar", "Query", "Other"})
+    @ValueSource(strings = {"Server", "Query", "Other"})
     void verifyTestsEachGroupOfModulesOnceAndFailsIfOneFails(String group) throws Exception {
         jdk("jvm/25", 25);
         script(
