@@ -1,11 +1,13 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.flat.ValueLists;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
@@ -16,6 +18,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.tasks.RateLimitedLogger;
+import io.tempo.core.traceql.FieldExpression;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -94,6 +97,14 @@ public final class BlockIndexReader {
         Optional<T> result = read(read);
         throttle.afterRead();
         return result;
+    }
+
+    /**
+     * The traces of a row group that meet a condition, if it has a {@linkplain ValueLists list}.
+     */
+    Optional<BitSet> listed(
+            FieldExpression condition, int rowGroup, TraceTable table, ReadThrottle throttle) {
+        return read(index -> ValueLists.find(condition, index, rowGroup, table, throttle));
     }
 
     /** The copy files of the block's row groups. */

@@ -9,7 +9,11 @@ import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.QueryPlan;
@@ -19,6 +23,7 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -71,6 +76,16 @@ public final class MatchingRowFinder {
         if (stripes.isEmpty()) {
             steps.accept("excluded by the index");
             return new BitSet();
+        }
+        if (search.usesIndex()
+                && query.body() instanceof Pipeline(List<Stage> stages, _)
+                && stages.size() == 1
+                && stages.getFirst() instanceof SpansetFilter(FieldExpression condition, _)) {
+            Optional<BitSet> listed = index.listed(condition, rowGroup, table, job);
+            if (listed.isPresent()) {
+                steps.accept("answered from a value list");
+                return listed.get();
+            }
         }
         ScanPlanner planner =
                 new ScanPlanner(

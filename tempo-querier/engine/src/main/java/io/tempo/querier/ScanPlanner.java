@@ -8,6 +8,7 @@ import io.tempo.core.columns.ValuePrefilter;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.flat.ValueLists;
 import io.tempo.core.index.rows.SpanConditionEvaluator;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryCategory;
@@ -22,6 +23,7 @@ import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobWorkStats;
 import io.tempo.querier.job.SearchTask;
@@ -50,9 +52,9 @@ import java.util.stream.IntStream;
  *   <li>If the index's flat table, which has one row for each span, has all the query's columns,
  *       only that table is read.
  *   <li>If few traces meet some condition, only these traces are read. To find them, the planner
- *       reads the flat table, the column of one high-cardinality attribute, the columns of
- *       exceptions, or the traces' times. If the index has copies of all these traces, the copies
- *       are read instead of the block.
+ *       reads the flat table, the value list or the column of one high-cardinality attribute, the
+ *       columns of exceptions, or the traces' times. If the index has copies of all these traces,
+ *       the copies are read instead of the block.
  *   <li>If the flat table lacks only some attributes, these are read from the block, and the rest
  *       from the table. A search never reads a row group in this way.
  *   <li>Otherwise the row group is scanned.
@@ -61,7 +63,7 @@ import java.util.stream.IntStream;
 final class ScanPlanner {
 
     /** Single traces are read instead of whole columns if at most one in this many is needed. */
-    private static final int FEW = 24;
+    private static final int FEW = ValueLists.FEW;
 
     /** All traces with an attribute's value are read if at least one in this many is needed. */
     private static final int SHARED_FACTOR = 8;
@@ -152,6 +154,7 @@ final class ScanPlanner {
             possible.set(0, table.traceCount());
             Optional<Plan> few =
                     byFlatTable(index, number, probes, table, possible)
+                            .or(() -> byValueList(index, number, table, possible))
                             .or(() -> byAttribute(block, number, probes, table, possible))
                             .or(() -> byException(index, number, table, visitor))
                             .or(() -> byTime(table));
@@ -243,6 +246,23 @@ final class ScanPlanner {
         return Optional.empty();
     }
 
+    private Optional<Few> byValueList(
+            BlockIndexReader index, int rowGroup, TraceTable table, BitSet possible) {
+        for (int i = 0; i < filters.size(); i++) {
+            for (FieldExpression condition : SpanRelations.conditions(filters.get(i))) {
+                Optional<BitSet> traces = index.listed(condition, rowGroup, table, job);
+                // Lists leave out log records, which also have a resource.
+                if (traces.isPresent()
+                        && !(table.mayHaveLogRecords()
+                                && QueryPlan.of(filters.get(i)).seesRecords())) {
+                    return narrowedToValue(
+                            i, table, traces.get(), possible, "narrowed by a value list");
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
     private Optional<Few> byAttribute(
             BlockReader block,
@@ -270,23 +290,34 @@ final class ScanPlanner {
                                             found ->
                                                     found.size() / Byte.SIZE
                                                             + 2L * test.text().length());
-                    fragmentTests.addFilter(probe.filter, table, traces);
-                    possible.and(traces);
-                    if (areFew(possible, table)) {
-                        // The value's own rows are cached for all queries about it.
-                        boolean isShared =
-                                areFew(traces, table)
-                                        && traces.cardinality()
-                                                <= SHARED_FACTOR * possible.cardinality();
-                        return Optional.of(
-                                new Few(
-                                        isShared ? (BitSet) traces.clone() : possible,
-                                        "narrowed by " + field.text()));
+                    Optional<Few> few =
+                            narrowedToValue(
+                                    probe.filter,
+                                    table,
+                                    traces,
+                                    possible,
+                                    "narrowed by " + field.text());
+                    if (few.isPresent()) {
+                        return few;
                     }
                 }
             }
         }
         return Optional.empty();
+    }
+
+    /** Takes the traces without an attribute's value out of the {@code possible} ones. */
+    private Optional<Few> narrowedToValue(
+            int filter, TraceTable table, BitSet traces, BitSet possible, String step) {
+        fragmentTests.addFilter(filter, table, traces);
+        possible.and(traces);
+        // The value's own rows are cached for all queries about it.
+        boolean isShared =
+                areFew(traces, table)
+                        && traces.cardinality() <= SHARED_FACTOR * possible.cardinality();
+        return areFew(possible, table)
+                ? Optional.of(new Few(isShared ? (BitSet) traces.clone() : possible, step))
+                : Optional.empty();
     }
 
     /** Decodes only the pages that have the text. Empty if the value is none, or is frequent. */

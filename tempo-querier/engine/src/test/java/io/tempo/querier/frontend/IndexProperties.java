@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
+import io.tempo.core.columns.LogRecordSpans;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
@@ -116,6 +117,39 @@ final class IndexProperties {
             }
         }
         Statistics.coverage(divided -> divided.check(true).percentage(p -> p > 20));
+    }
+
+    /** Only a row group of 50,000 spans has value lists. */
+    @Property(tries = 1, shrinking = ShrinkingMode.OFF)
+    @FullSuite
+    void valueListsNeverChangeAnAnswer(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        IndexKit kit = new IndexKit();
+        kit.write(CustomerSpans.of(random));
+        kit.indexAll();
+        long[] window = {RandomBlocks.START, RandomBlocks.START + RandomBlocks.DAY};
+        try (IndexKit.Server server = kit.server()) {
+            for (String condition : CustomerSpans.conditions(random)) {
+                String filter = "{ " + condition + " }";
+                Question search = search(filter, 100_000, window);
+                assertThat(outcome(server.frontend, search, true).work.work().steps())
+                        .as(filter)
+                        .containsOnlyKeys("narrowed by a value list");
+                compare(server.frontend, search);
+                compare(server.frontend, metrics(filter + " | rate() by (name)", random, window));
+                for (String other :
+                        List.of(
+                                "{ # && name = `" + LogRecordSpans.SPAN_NAME + "` }",
+                                "{ # && event.exception.type = `Timeout` }",
+                                "{ # || name = `rare` }",
+                                "{ # } !> { name = `rare` }",
+                                "{ } >> { # && duration > 5ns }")) {
+                    compare(
+                            server.frontend,
+                            search(other.replace("#", condition), 100_000, window));
+                }
+            }
+        }
     }
 
     /** The second block has few keys, so the day file covers only one of its members. */
@@ -410,7 +444,10 @@ final class IndexProperties {
         // With or without indexes, a search that ends early depends on the order in which its jobs
         // end if it can fail.
         boolean mayFail = query.contains("!") || query.contains("/") || query.contains("= span");
-        int limit = mayFail ? 100_000 : 1 + random.nextInt(8);
+        return search(query, mayFail ? 100_000 : 1 + random.nextInt(8), window);
+    }
+
+    private static Question search(String query, int limit, long[] window) {
         SearchTask.Limits limits = new SearchTask.Limits(window[0], window[1], limit, 3, 1L << 30);
         return new Question(
                 query + " limit " + limit,

@@ -50,6 +50,9 @@ final class FlatTableBuilder {
      */
     private static final int SPARSE = 64;
 
+    /** A column with less than the table's limit divided by this is hardly ever dropped. */
+    private static final int LARGE = 64;
+
     /**
      * Columns that nearly all queries need, and that are therefore the least likely to be dropped.
      */
@@ -220,6 +223,14 @@ final class FlatTableBuilder {
         if (scope != AttributeScope.RESOURCE || !key.equals(TraceTable.SERVICE_NAME)) {
             addEntries(scope, key, entries);
         }
+    }
+
+    /** Whether an added attribute was left out, or is so large that {@link #write} may drop it. */
+    boolean mayLack(AttributeScope scope, String key) {
+        return FlatColumns.name(scope, key)
+                .filter(columns::containsKey)
+                .filter(name -> columns.get(name).isEmpty() || bytesOf(name) > maxBytes / LARGE)
+                .isPresent();
     }
 
     void omitAttributes() {

@@ -10,7 +10,10 @@ import io.tempo.core.model.AttributeScope;
 import java.io.IOException;
 import java.util.List;
 
-/** Writes the flat tables of a block. Day files have none. */
+/**
+ * Writes the flat tables of a block, and the {@link ValueLists} of the attributes that these lack.
+ * Day files have neither.
+ */
 public final class FlatTablePart implements IndexPart {
 
     /** One {@link FlatDirectory} for each row group. */
@@ -30,6 +33,11 @@ public final class FlatTablePart implements IndexPart {
 
     /** Added to the size budget, so that small blocks get a table too. */
     private static final int LEAST_BYTES = 16 << 10;
+
+    private static final double LISTS_SHARE_OF_BLOCK = 0.02;
+
+    /** A row group with fewer spans has no value lists, since its columns are quick to read. */
+    private static final int MIN_LISTED_SPANS = 50_000;
 
     /** Whether the file has flat tables, which a day file does not. */
     static boolean isIn(IndexFile file) {
@@ -54,6 +62,12 @@ public final class FlatTablePart implements IndexPart {
             private FlatTableBuilder current;
             private long share;
 
+            // Null if the row group is too small.
+            private ValueListsBuilder lists;
+
+            // The row groups without lists since the last that has some.
+            private int unlisted;
+
             @Override
             public void add(int rowGroup, TraceTable table) {
                 share = (long) (SHARE_OF_BLOCK * traceBytes * table.traceCount());
@@ -61,12 +75,20 @@ public final class FlatTablePart implements IndexPart {
                         new FlatTableBuilder(
                                 table,
                                 LEAST_BYTES + Math.min((long) (MAX_GROWTH * share), memoryBytes));
+                long listBytes = (long) (LISTS_SHARE_OF_BLOCK * traceBytes * table.traceCount());
+                lists =
+                        table.spanCount() < MIN_LISTED_SPANS
+                                ? null
+                                : new ValueListsBuilder(table, listBytes, memoryBytes);
             }
 
             @Override
             public void addAttribute(
                     AttributeScope scope, String key, TraceTable.AttributeEntries entries) {
                 current.addAttribute(scope, key, entries);
+                if (lists != null && current.mayLack(scope, key)) {
+                    lists.add(scope, key, entries);
+                }
             }
 
             @Override
@@ -76,9 +98,19 @@ public final class FlatTablePart implements IndexPart {
 
             @Override
             public void endRowGroup(IndexWriter out) throws IOException {
-                out.headPage(
-                        part, current.write(out, LEAST_BYTES + share + out.unusedBytes()).encode());
+                FlatDirectory flat = current.write(out, LEAST_BYTES + share + out.unusedBytes());
+                out.headPage(part, flat.encode());
+                byte[] directory = lists == null ? new byte[0] : lists.write(flat, out);
+                if (directory.length == 0) {
+                    unlisted++;
+                } else {
+                    for (; unlisted > 0; unlisted--) {
+                        out.headPage(ValueLists.PART, new byte[0]);
+                    }
+                    out.headPage(ValueLists.PART, directory);
+                }
                 current = null;
+                lists = null;
             }
 
             @Override

@@ -4,7 +4,8 @@
  *
  * <p>Each row group has its own table. Its rows are sorted ({@code FlatRowOrder}) and split into
  * <em>chunks</em>. A column has one page of numbers per chunk; most numbers are dictionary
- * <em>codes</em>. Trace-level fields stay in the block, where they are already flat. {@code
+ * <em>codes</em>. Trace-level fields stay in the block, where they are already flat. For attributes
+ * with too many values, {@code ValueLists} name the traces of each rare value. {@code
  * docs/internals/index-format.md} has the layout.
  */
 package io.tempo.core.index.flat;

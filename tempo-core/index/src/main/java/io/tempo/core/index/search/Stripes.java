@@ -40,6 +40,11 @@ public record Stripes(int from, int to) {
         return firstRow(to, rows);
     }
 
+    /** The stripe, counted from 0, that has a row of a row group with {@code rows} rows. */
+    public static int ofRow(int row, int rows) {
+        return (int) (((row + 1L) * COUNT - 1) / rows);
+    }
+
     static int firstRow(int stripe, int rows) {
         return (int) ((long) rows * stripe / COUNT);
     }
