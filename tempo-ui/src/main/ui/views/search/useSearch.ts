@@ -106,7 +106,7 @@ export function useSearch(
       if (calculates(view.q ?? '')) {
         return none;
       }
-      const list = await listOf(view, asked, limit, signal, (answer) => {
+      const list = await listOf(view, asked, limit, true, signal, (answer) => {
         if (!isCrowded(answer, view, limit)) {
           show({ ...none, answer });
         } else if (answer.traces!.length >= limit) {
@@ -153,7 +153,7 @@ export function useSearch(
     const range = rangeOf(view);
     const list =
       (await updated(listed, view, limit, changedSince, signal)) ??
-      (await listOf(view, range, limit, signal, () => {}));
+      (await listOf(view, range, limit, !view.q || listed.settled !== undefined, signal, () => {}));
     const idsOf = ({ traces = [] }: SearchAnswer) => traces.map(({ traceID }) => traceID).join();
     const applies = !signal.aborted && isWanted();
     if (applies) {
@@ -185,28 +185,44 @@ async function withNextPage(
 
 type List = Pick<Listed, 'answer' | 'settled'>;
 
-/** The first results of a view. `show` gets those of the first page as they are found. */
+/**
+ * The first results of a view. `show` gets those of the first page as they are found.
+ *
+ * @param mayBeCrowded false if the view is known to find few traces
+ */
 async function listOf(
   view: View,
   range: Range,
   limit: number,
+  mayBeCrowded: boolean,
   signal: AbortSignal,
   show: (soFar: SearchAnswer) => void,
 ): Promise<List> {
-  const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
-  // Without a filter, the newest traces of a busy server are all still arriving, so they are not asked for.
-  if (!view.q && !view.end && view.order !== 'longest' && (await isBusy())) {
-    const earlier = await settledPage(request, 1000 * range.end, signal);
+  const query = view.q ?? '';
+  const request = { query: withKnown(query, view.order === 'longest'), range, limit };
+  let shown = 0;
+  // The newest traces of a busy server are mostly still arriving. A second request would wait behind the charts.
+  if (mayBeCrowded && !hasWords(query) && !view.end && view.order !== 'longest' && (await isBusy())) {
+    const earlier = await settledPage(request, 1000 * range.end, signal, (soFar) => {
+      shown = soFar.traces?.length ?? 0;
+      show(soFar);
+    });
     if (earlier) {
       return earlier;
     }
   }
-  const answer = await pageOf(request, signal, show);
+  // The list must not shrink while the same traces are found again.
+  const answer = await pageOf(request, signal, (soFar) => (soFar.traces?.length ?? 0) >= shown && show(soFar));
   const earlier =
     answer.nextPage && isCrowded(answer, view, limit)
       ? await settledPage(request, Math.max(...answer.traces!.map(startMillis)), signal)
       : undefined;
-  return earlier ?? { answer: await filled(answer, request, view.q ?? '', signal), settled: undefined };
+  return earlier ?? { answer: await filled(answer, request, query, signal), settled: undefined };
+}
+
+/** Words are searched in all attributes, so further requests are too costly to send unasked. */
+function hasWords(query: string): boolean {
+  return filterOf(splitExclusion(query).rest)?.some(isWords) ?? false;
 }
 
 /**
@@ -244,8 +260,7 @@ async function pageOf(request: SearchRequest, signal: AbortSignal, show?: (soFar
 
 /** Adds pages until the list has as many requests as were asked for, however many of its traces are folded. */
 async function filled(first: SearchAnswer, request: SearchRequest, query: string, signal: AbortSignal) {
-  // Words are searched in all attributes, so further pages are too costly to read unasked.
-  if (filterOf(splitExclusion(query).rest)?.some(isWords)) {
+  if (hasWords(query)) {
     return first;
   }
   let answer = first;
@@ -277,9 +292,14 @@ function isCrowded({ traces = [] }: SearchAnswer, { order }: View, limit: number
  *
  * @param newest the start of the newest trace, in unix milliseconds
  */
-async function settledPage(request: SearchRequest, newest: number, signal: AbortSignal): Promise<List | undefined> {
+async function settledPage(
+  request: SearchRequest,
+  newest: number,
+  signal: AbortSignal,
+  show?: (soFar: SearchAnswer) => void,
+): Promise<List | undefined> {
   const range = { start: request.range.start, end: Math.floor(newest / 1000) - ARRIVING_SECONDS };
-  const answer = range.end > range.start ? await pageOf({ ...request, range }, signal) : {};
+  const answer = range.end > range.start ? await pageOf({ ...request, range }, signal, show) : {};
   const justBefore = (answer.traces ?? []).filter(
     (trace) => !trace.request?.background && startMillis(trace) > 1000 * (range.end - ARRIVING_SECONDS),
   );

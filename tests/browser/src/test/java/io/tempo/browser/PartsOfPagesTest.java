@@ -56,6 +56,7 @@ class PartsOfPagesTest {
             Shop.Made root = shop.root("web", "GET /", (NOW_MILLIS - age) * 1_000_000, 10);
             boolean fails = age < 80_000 && age % 400 == 0;
             root.with(Traces.attribute("zone", fails ? "zone-0" : "zone-1"));
+            root.with(Traces.attribute("age", age % 1000 == 0 && age <= 15_000 ? "young" : "old"));
             if (fails) {
                 root.fail("disk full", null);
             }
@@ -81,6 +82,24 @@ class PartsOfPagesTest {
         browser.run("release()");
         browser.see(".summary", "the newest 50 traces");
         assertAskedOnce(browser, "/Search", "api/settled", "api/requests", "api/incidents");
+    }
+
+    @Test
+    void aFilterWithSteadyTrafficIsSearchedOnce(Browser browser) {
+        open(browser, "Search", "nothing");
+        assertAskedOnce(browser, "/Search");
+        browser.run("requests.texts = []");
+        browser.enter("#query", "{ span.zone = \"zone-1\" }");
+        browser.awaitRequest("/Search");
+        assertAskedOnce(browser, "/Search");
+        browser.see(".summary", "the newest 50 traces");
+    }
+
+    @Test
+    void aFilterWithLittleTrafficAlsoListsTheLastSeconds(Browser browser) {
+        open(browser, "Search", "nothing");
+        browser.enter("#query", "{ span.age = \"young\" }");
+        browser.see(".summary", "15 traces");
     }
 
     @Test
