@@ -194,6 +194,11 @@ record JvmOptions(List<String> given, List<String> inherited) {
         return !arguments.isEmpty() && arguments.get(0).matches("query|redact|token|help");
     }
 
+    /** The demo has so few spans that the optimizing compiler would take half of its CPU time. */
+    private static boolean isDemo(List<String> arguments) {
+        return !arguments.isEmpty() && arguments.get(0).equals("demo");
+    }
+
     /** The defaults, then the given options, for these arguments of the application. */
     List<String> withDefaults(List<String> arguments) {
         return withDefaults(arguments, Runtime.version().feature());
@@ -239,7 +244,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
             options.addAll(NATIVE_TRIMMING);
         }
         if (!has(COMPILER)) {
-            options.addAll(brief ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
+            options.addAll(brief || isDemo(arguments) ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
         }
         options.addAll(REQUIRED);
         options.add(SAFE_BASE64);

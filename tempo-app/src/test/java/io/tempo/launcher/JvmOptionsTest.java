@@ -197,10 +197,14 @@ final class JvmOptionsTest {
     }
 
     @Test
-    void theDemoIsAServer() {
-        JvmOptions options = given("-Xmx2g");
-        assertThat(options.forImage(List.of("demo"), true))
-                .isEqualTo(options.forImage(SERVER, true));
+    void theDemoIsAServerWithoutTheOptimizingCompiler() {
+        List<String> demo = List.of("demo");
+        assertThat(given().withDefaults(demo))
+                .contains("-XX:TieredStopAtLevel=1")
+                .doesNotContain(LATE);
+        JvmOptions options = given("-XX:TieredStopAtLevel=4");
+        assertThat(options.withDefaults(demo)).isEqualTo(options.withDefaults(SERVER));
+        assertThat(options.forImage(demo, true)).isEqualTo(options.forImage(SERVER, true));
     }
 
     @Test
