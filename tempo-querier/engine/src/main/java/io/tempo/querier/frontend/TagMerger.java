@@ -7,6 +7,7 @@ import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
@@ -80,12 +81,22 @@ abstract class TagMerger<C> implements ResultMerger {
         // The tenant's limits bound the answer, and an operator may have lifted them.
         session.allowLargeAnswer();
         BlockSelection selection = session.selector().all(session.blocks(), tags.task);
-        session.selector().addTags(selection, tags.task, tags::add, tags::known);
+        // With a filter, an index can only exclude row groups, which scans of local blocks do
+        // anyway.
+        boolean listsAllNames =
+                tags.task instanceof TagNamesTask names && names.filter() == SpanFilter.ALL;
+        BlockSelection local =
+                session.selector()
+                        .allLocal(listsAllNames ? session.recent() : List.of(), tags.task);
+        session.selector().addTags(List.of(selection, local), tags.task, tags::add, tags::known);
         boolean usesFlatTables =
                 tags.task.flatQuery().isPresent()
                         && session.blocks().stream().anyMatch(selection::isIndexed);
-        List<PlannedJob> jobs = session.jobs(tags.task, selection);
-        if (!selection.hasAnswers() && !usesFlatTables) {
+        List<PlannedJob> jobs =
+                session.jobs(tags.task, selection).stream()
+                        .filter(job -> job.job().scope().block().map(local::isScanned).orElse(true))
+                        .toList();
+        if (!selection.hasAnswers() && !local.hasAnswers() && !usesFlatTables) {
             return tags.scan(session, jobs, planner, partial);
         }
         if (!tags.scan(session, jobs, planner, PartialResultListener.unwanted()).isFull()) {

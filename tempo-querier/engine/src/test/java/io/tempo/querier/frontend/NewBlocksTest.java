@@ -6,8 +6,10 @@ import static io.tempo.querier.frontend.PartialResultListener.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.search.TagNames;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -15,6 +17,8 @@ import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.RecentSource;
 
@@ -237,6 +241,50 @@ final class NewBlocksTest {
             assertThat(Arrays.stream(answer.series().getFirst().values()).sum()).isEqualTo(1 + 4);
             assertThat(answer.work().work().spans()).isZero();
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STORED", "LOCAL"})
+    void tagNamesComeFromTheIndexUnlessAFilterOrTheRangeMayExcludeSome(Where where)
+            throws Exception {
+        try (IndexKit.Server server = kit(where).server()) {
+            var all = tagNames(server, "", 10 * MINUTE, 0);
+            assertThat(all.found().names().get(AttributeScope.SPAN))
+                    .containsExactly("order", "token");
+            assertThat(all.work().work().rowGroups()).isZero();
+
+            var edge = tagNames(server, "", MINUTE, 0);
+            assertThat(edge.found().names()).isEqualTo(all.found().names());
+            assertThat(edge.work().work().rowGroups()).isOne();
+
+            assertThat(
+                            tagNames(server, "{ name = `pay` }", 10 * MINUTE, 0)
+                                    .found()
+                                    .names()
+                                    .get(AttributeScope.SPAN))
+                    .isEmpty();
+            assertThat(
+                            tagNames(server, "", 10 * MINUTE, 1)
+                                    .found()
+                                    .names()
+                                    .get(AttributeScope.SPAN))
+                    .containsExactly("order");
+        }
+    }
+
+    private static QueryFrontend.TagAnswer<TagNames> tagNames(
+            IndexKit.Server server, String filter, long nanos, int limit)
+            throws InterruptedException {
+        TagNamesTask task =
+                new TagNamesTask(
+                        Set.of(AttributeScope.SPAN),
+                        SpanFilter.of(filter, 100),
+                        limit,
+                        0,
+                        START,
+                        START + nanos,
+                        true);
+        return server.frontend.tagNames(FrontendKit.query(), task, unwanted());
     }
 
     private static IndexKit kit(Where where) throws IOException {

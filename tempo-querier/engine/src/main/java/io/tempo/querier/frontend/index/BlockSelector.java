@@ -162,16 +162,28 @@ public final class BlockSelector {
     }
 
     /**
-     * Passes on the tags that summaries list, and takes out of the selection the row groups that
+     * Passes on the tags that summaries list, and takes out of the selections the row groups that
      * cannot add any.
      *
      * @param known gives all tags that were passed on so far
      */
     public void addTags(
-            BlockSelection selection,
+            List<BlockSelection> selections,
             Task.OfTables<?> task,
             Consumer<Answer> tags,
             Supplier<Answer> known)
+            throws InterruptedException {
+        for (BlockSelection selection : selections) {
+            addListedTags(selection, task, tags);
+        }
+        IndexQuery others = new IndexQuery.OtherTags(task, known.get());
+        for (BlockSelection selection : selections) {
+            run(selection, selection.toAsk(), others, _ -> {});
+        }
+    }
+
+    private void addListedTags(
+            BlockSelection selection, Task.OfTables<?> task, Consumer<Answer> tags)
             throws InterruptedException {
         IndexQuery collect = new IndexQuery.Tags(task);
         run(selection, selection.toAsk(), collect, tags);
@@ -184,7 +196,6 @@ public final class BlockSelector {
                                 : ReadPlanner.TAG_VALUE_INDEXES);
         asked.forEach(block -> selection.choice(block).usedOwnIndex = true);
         run(selection, lacking.stream().filter(asked::contains).toList(), collect, tags);
-        run(selection, selection.toAsk(), new IndexQuery.OtherTags(task, known.get()), _ -> {});
     }
 
     /** Up to this many blocks, spread evenly over time. */
