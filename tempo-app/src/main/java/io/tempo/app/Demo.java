@@ -11,10 +11,12 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.files.FileTrees;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -27,10 +29,12 @@ final class Demo implements Server.Companion {
     private static final Logger GENERATOR = Logger.getLogger("io.tempo.metricsgen.TenantGenerator");
 
     private final Path folder;
+    private final Config config;
     private volatile DemoTraffic traffic;
 
-    private Demo(Path folder) {
+    private Demo(Path folder, Config config) {
         this.folder = folder;
+        this.config = config;
     }
 
     /**
@@ -55,7 +59,7 @@ final class Demo implements Server.Companion {
         }
         Demo demo;
         try {
-            demo = new Demo(Files.createTempDirectory("tempo-demo"));
+            demo = new Demo(Files.createTempDirectory("tempo-demo"), config);
         } catch (IOException e) {
             System.err.println("cannot create a temporary folder: " + FileFailure.describe(e));
             return 1;
@@ -76,10 +80,23 @@ final class Demo implements Server.Companion {
     @Override
     public void started(TempoProcess process) {
         GENERATOR.setLevel(Level.SEVERE);
-        traffic = new DemoTraffic(process.otlpHttpPort());
+        traffic = new DemoTraffic(process.otlpHttpPort(), openApi(process));
         System.out.println(
                 "An example shop is sending traces. Ctrl+C stops the demo and deletes all its"
                         + " data.");
+    }
+
+    /** The API's URL, if localhost reaches it without TLS, credentials or a prefix. */
+    private Optional<URI> openApi(TempoProcess process) {
+        boolean isOpen =
+                config.auth().isEmpty()
+                        && config.httpApiPrefix().isEmpty()
+                        && !config.server().httpTlsConfig().enabled()
+                        && List.of("", "0.0.0.0", "127.0.0.1", "localhost")
+                                .contains(config.server().httpListenAddress());
+        return Optional.of("http://localhost:" + process.httpPort() + "/api/")
+                .filter(_ -> isOpen)
+                .map(URI::create);
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /** Sends the last hour of a {@link DemoShop} over OTLP/HTTP, then its new traces every second. */
 public final class DemoTraffic implements AutoCloseable {
@@ -26,9 +27,24 @@ public final class DemoTraffic implements AutoCloseable {
 
     private final URI endpoint;
     private final Thread sender = Thread.ofVirtual().name("demo-shop").unstarted(this::run);
+    private final Thread warmUp;
+    private final HttpClient client =
+            HttpClient.newBuilder()
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .proxy(HttpClient.Builder.NO_PROXY)
+                    .build();
 
-    /** Starts to send to a receiver on this machine. */
-    public DemoTraffic(int otlpHttpPort) {
+    /**
+     * Starts to send to a receiver on this machine.
+     *
+     * @param api the URL of {@code /api/}, to which a few queries are sent once the first spans are
+     *     there; empty for none
+     */
+    public DemoTraffic(int otlpHttpPort, Optional<URI> api) {
+        warmUp =
+                Thread.ofVirtual()
+                        .name("demo-warm-up")
+                        .unstarted(() -> api.ifPresent(url -> WarmUp.run(client, url)));
         endpoint = URI.create("http://localhost:" + otlpHttpPort + "/v1/traces");
         sender.start();
     }
@@ -36,11 +52,7 @@ public final class DemoTraffic implements AutoCloseable {
     private void run() {
         Instant sent = Instant.now().minus(HISTORY);
         DemoShop shop = new DemoShop(System.nanoTime(), Instant.now());
-        try (HttpClient client =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .proxy(HttpClient.Builder.NO_PROXY)
-                        .build()) {
+        try {
             while (true) {
                 Instant due = Instant.now().minus(DELAY);
                 // After a laptop has slept, one hour is enough to catch up with.
@@ -48,18 +60,22 @@ public final class DemoTraffic implements AutoCloseable {
                 while (sent.isBefore(due)) {
                     Instant end =
                             sent.plus(LONGEST_BATCH).isBefore(due) ? sent.plus(LONGEST_BATCH) : due;
-                    send(client, shop.traffic(sent, end));
+                    send(shop.traffic(sent, end));
                     sent = end;
+                    if (warmUp.getState() == Thread.State.NEW) {
+                        warmUp.start();
+                    }
                 }
                 Thread.sleep(Duration.ofSeconds(1));
             }
         } catch (InterruptedException closed) {
+            warmUp.interrupt();
+            client.shutdownNow();
             Thread.currentThread().interrupt();
         }
     }
 
-    private void send(HttpClient client, ExportTraceServiceRequest spans)
-            throws InterruptedException {
+    private void send(ExportTraceServiceRequest spans) throws InterruptedException {
         HttpRequest request =
                 HttpRequest.newBuilder(endpoint)
                         .header("Content-Type", "application/x-protobuf")

@@ -38,6 +38,11 @@ class DemoTest {
                         query + " is found",
                         () -> assertThat(demo.client().search(query).path("traces")).isNotEmpty());
             }
+            Eventually.passes(
+                    "the warm-up has reached the map",
+                    () ->
+                            assertThat(demo.client().get("/metrics").body())
+                                    .containsPattern("route=\"api_map\".*status_code=\"200\""));
             long now = System.currentTimeMillis() / 1000;
             String fromNow = "/api/search?start=%d&end=%d".formatted(now, now + 3600);
             Eventually.passes(
