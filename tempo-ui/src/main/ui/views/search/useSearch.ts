@@ -207,7 +207,8 @@ async function listOf(
       shown = soFar.traces?.length ?? 0;
       show(soFar);
     });
-    if (earlier) {
+    // Without a next page, the list would look complete although it lacks the newest traces.
+    if (earlier?.answer.nextPage) {
       return earlier;
     }
   }

@@ -57,6 +57,8 @@ class PartsOfPagesTest {
             boolean fails = age < 80_000 && age % 400 == 0;
             root.with(Traces.attribute("zone", fails ? "zone-0" : "zone-1"));
             root.with(Traces.attribute("age", age % 1000 == 0 && age <= 15_000 ? "young" : "old"));
+            boolean isInBurst = age == 2000 || (age > 11_000 && age <= 17_000);
+            root.with(Traces.attribute("load", isInBurst ? "burst" : "steady"));
             if (fails) {
                 root.fail("disk full", null);
             }
@@ -100,6 +102,13 @@ class PartsOfPagesTest {
         open(browser, "Search", "nothing");
         browser.enter("#query", "{ span.age = \"young\" }");
         browser.see(".summary", "15 traces");
+    }
+
+    @Test
+    void aFilterWhoseTracesFitOnOnePageListsThemAll(Browser browser) {
+        open(browser, "Search", "nothing");
+        browser.enter("#query", "{ span.load = \"burst\" }");
+        browser.see(".summary", "31 traces");
     }
 
     @Test
