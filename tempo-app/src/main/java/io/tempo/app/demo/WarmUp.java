@@ -12,6 +12,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.logging.Level;
 
 /**
  * Sends queries like those of the web UI's pages, while the user switches to the browser. The first
@@ -19,6 +20,10 @@ import java.util.List;
  */
 final class WarmUp {
     private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
+
+    /** It would warn the user about slow queries that they have not sent. */
+    private static final java.util.logging.Logger SLOW_QUERIES =
+            java.util.logging.Logger.getLogger("io.tempo.querier.frontend.QueryJournal");
 
     /** Those of the first page come first. */
     private static final List<String> QUERIES =
@@ -40,6 +45,8 @@ final class WarmUp {
 
     /** Sends the queries one at a time to {@code api}, a URL that ends with {@code /api/}. */
     static void run(HttpClient client, URI api) {
+        Level level = SLOW_QUERIES.getLevel();
+        SLOW_QUERIES.setLevel(Level.SEVERE);
         try {
             for (String query : QUERIES) {
                 HttpRequest request = HttpRequest.newBuilder(api.resolve(query)).build();
@@ -51,6 +58,8 @@ final class WarmUp {
             log.debug("The warm-up has ended early: {}", e.toString());
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
+        } finally {
+            SLOW_QUERIES.setLevel(level);
         }
     }
 }

@@ -2,6 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.integration.ChildTempo;
@@ -16,6 +18,8 @@ import java.util.List;
 
 @FullSuite
 class DemoTest {
+    private static final String EVERY_SEARCH_IS_SLOW =
+            "\nquery_frontend: {search: {duration_slo: 1ms}}\n";
 
     @Test
     void sendsTheShopUntilItIsStoppedAndLeavesNoData(@TempDir Path folder) throws Exception {
@@ -23,9 +27,18 @@ class DemoTest {
         try (ChildTempo demo =
                 ChildTempo.start(
                         folder,
-                        flags ->
-                                MainProcess.command("demo", flags[0])
-                                        .options("-Djava.io.tmpdir=" + temporary))) {
+                        flags -> {
+                            Files.writeString(
+                                    folder.resolve("tempo.yaml"), EVERY_SEARCH_IS_SLOW, APPEND);
+                            return MainProcess.command("demo", flags[0])
+                                    .options("-Djava.io.tmpdir=" + temporary);
+                        })) {
+            Eventually.passes(
+                    "the warm-up has reached the map",
+                    () ->
+                            assertThat(demo.client().get("/metrics").body())
+                                    .containsPattern("route=\"api_map\".*status_code=\"200\""));
+            assertThat(demo.output()).doesNotContain("slow query");
             for (String query :
                     List.of(
                             "{ span.url.query = \"qty=0\" } >> { event.exception.message =~"
@@ -38,11 +51,6 @@ class DemoTest {
                         query + " is found",
                         () -> assertThat(demo.client().search(query).path("traces")).isNotEmpty());
             }
-            Eventually.passes(
-                    "the warm-up has reached the map",
-                    () ->
-                            assertThat(demo.client().get("/metrics").body())
-                                    .containsPattern("route=\"api_map\".*status_code=\"200\""));
             long now = System.currentTimeMillis() / 1000;
             String fromNow = "/api/search?start=%d&end=%d".formatted(now, now + 3600);
             Eventually.passes(
@@ -50,7 +58,9 @@ class DemoTest {
                     () -> assertThat(demo.client().json(fromNow).path("traces")).isNotEmpty());
 
             assertThat(demo.terminate()).isZero();
-            assertThat(demo.output()).contains("has started").doesNotContain("Serving HTTP at");
+            assertThat(demo.output())
+                    .contains("has started", "slow query")
+                    .doesNotContain("Serving HTTP at");
         }
         assertThat(temporary).isDirectoryNotContaining("glob:**/tempo-demo*");
         assertThat(folder.resolve("blocks")).doesNotExist();
