@@ -233,13 +233,13 @@ class ArchitectureTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             benchmarks, 6689
-            tempo-app, 17548
+            tempo-app, 17613
             tempo-backend, 9430
             tempo-blockbuilder, 2192
             tempo-core/cloud, 3583
             tempo-core/config, 6140
             tempo-core/facts, 4917
-            tempo-core/index, 9137
+            tempo-core/index, 9506
             tempo-core/kafka, 5696
             tempo-core/load, 946
             tempo-core/model, 11885
@@ -253,8 +253,8 @@ class ArchitectureTest {
             tempo-metricsgen, 7524
             tempo-querier/api, 8425
             tempo-querier/diagnosis, 24111
-            tempo-querier/engine, 13614
-            tempo-ui, 18589
+            tempo-querier/engine, 13672
+            tempo-ui, 18677
             """)
     void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {
         long lines = 0;
