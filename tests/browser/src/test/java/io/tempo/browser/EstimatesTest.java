@@ -68,8 +68,10 @@ class EstimatesTest {
     static void send(@TempDir Path data, Browser browser) throws Exception {
         tempo = new RunningTempo(data);
         Shop shop = new Shop(1);
-        long start = (System.currentTimeMillis() - 300_000) * 1_000_000;
-        long second = start / 1_000_000_000;
+        // The first request fails. Just before a whole second it could be alone in its step of a
+        // chart, which would then be counted exactly.
+        long second = System.currentTimeMillis() / 1_000 - 300;
+        long start = second * 1_000_000_000;
         fixedRange = "&start=%d&end=%d".formatted(second - 10, second + 160);
         for (int i = 0; i < 3_000; i++) {
             Shop.Made root = shop.root("till", "Pay", start + i * 50_000_000L, 10);
