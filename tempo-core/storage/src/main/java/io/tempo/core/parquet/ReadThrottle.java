@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import java.io.IOException;
+
 /**
  * A callback that is notified before a thread waits for object storage, so that another thread can
  * use its processor, and before it decodes pages. It may delay both until there is memory for them.
@@ -26,6 +28,21 @@ public interface ReadThrottle {
 
     /** The columns of the view are about to take this many heap bytes more; may be 0. */
     default void beforeDecode(long bytes) {}
+
+    /** A read that may fail. */
+    interface Read<T> {
+        T run() throws IOException;
+    }
+
+    /** Runs a read of this many bytes between {@link #beforeRead} and {@link #afterRead}. */
+    default <T> T read(long bytes, Read<T> read) throws IOException {
+        beforeRead(bytes);
+        try {
+            return read.run();
+        } finally {
+            afterRead();
+        }
+    }
 
     /** Runs a wait for another thread, during which this one needs no processor. */
     default void await(Runnable wait) {

@@ -53,12 +53,7 @@ final class WholeFileReader implements RangeReader {
     ByteBuffer content(ReadThrottle gate) throws IOException {
         ByteBuffer content = kept.get(Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {
-            gate.beforeRead(size());
-            try {
-                content = file.read(0, (int) size());
-            } finally {
-                gate.afterRead();
-            }
+            content = gate.read(size(), () -> file.read(0, (int) size()));
             kept.put(Kind.FILE, 0, content, content.limit());
         }
         return content;

@@ -123,18 +123,15 @@ public final class FlatScan {
                 || (omitsRecords && query.seesRecords() && stored.mayHaveLogRecords())) {
             return Optional.empty();
         }
-        FlatDirectory directory;
-        gate.beforeRead(0);
-        try {
-            directory =
-                    file.decoded(
-                            FlatTablePart.directories(file),
-                            number,
-                            FlatDirectory.class,
-                            page -> FlatDirectory.decode(page, file.size()));
-        } finally {
-            gate.afterRead();
-        }
+        FlatDirectory directory =
+                gate.read(
+                        0,
+                        () ->
+                                file.decoded(
+                                        FlatTablePart.directories(file),
+                                        number,
+                                        FlatDirectory.class,
+                                        page -> FlatDirectory.decode(page, file.size())));
         if (query.comparesAttributes()
                 && directory.chunkRows().stream().mapToLong(rows -> rows).sum()
                         < LEAST_COMPARED_SPANS) {

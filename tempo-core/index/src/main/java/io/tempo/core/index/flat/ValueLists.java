@@ -95,18 +95,15 @@ public final class ValueLists {
                 || field.origin() != AttributeOrigin.OWN) {
             return Optional.empty();
         }
-        Directory directory;
-        gate.beforeRead(0);
-        try {
-            directory =
-                    file.decoded(
-                            PART,
-                            rowGroup,
-                            Directory.class,
-                            page -> Directory.decode(page, file.size()));
-        } finally {
-            gate.afterRead();
-        }
+        Directory directory =
+                gate.read(
+                        0,
+                        () ->
+                                file.decoded(
+                                        PART,
+                                        rowGroup,
+                                        Directory.class,
+                                        page -> Directory.decode(page, file.size())));
         List<IndexPage> pages = pagesOf(field, directory, table);
         Optional<byte[]> value = pages.isEmpty() ? Optional.empty() : encode(literal.value());
         if (value.isEmpty()) {
@@ -124,12 +121,7 @@ public final class ValueLists {
             throws IOException {
         StoredPage stored = file.kept(page);
         if (stored == null) {
-            gate.beforeRead(page.length());
-            try {
-                stored = file.fetch(PART, List.of(page)).getFirst();
-            } finally {
-                gate.afterRead();
-            }
+            stored = gate.read(page.length(), () -> file.fetch(PART, List.of(page)).getFirst());
             file.keep(page, stored);
         }
         return stored;
