@@ -29,6 +29,8 @@ const OPEN =
 const ENOUGH_WHOLE = 100;
 /** It also has one among this many open spans, which otherwise come from callers that send no spans. */
 const ENOUGH_OPEN = 1000;
+/** Neither holds if its spans are this long: the two of a request then end far apart, so every pair may be split. */
+const LONG = { quantile: 0.9, seconds: 5 };
 
 /** A span after the range can still decide whether one inside it is a request. */
 const MARGIN_SECONDS = 60;
@@ -75,8 +77,9 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   const mayJoin = countsExactly() || !(await isBusy());
   const isAtLimit = (await measurable({ start, end: end + MARGIN_SECONDS })).only !== undefined;
   const range = { start, end: mayJoin && !isAtLimit ? end + MARGIN_SECONDS : end };
-  const count = (spans: string, ...by: string[]) =>
-    storedValuesOf(`{ ${spans} } | count_over_time() by (${by.join(', ')}) with (join=false)`, range, signal);
+  const measure = (metric: string, spans: string, ...by: string[]) =>
+    storedValuesOf(`{ ${spans} } | ${metric} by (${by.join(', ')}) with (join=false)`, range, signal);
+  const count = (spans: string, ...by: string[]) => measure('count_over_time()', spans, ...by);
   const suspects = await count(open, FULL_SERVICE);
   if (suspects.length === 0) {
     return 'unjoined';
@@ -84,30 +87,33 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   if (countsExactly()) {
     return 'joined';
   }
-  const [entries, receives] = await Promise.all([
+  const [entries, receives, durations] = await Promise.all([
     count(ENTRIES, FULL_SERVICE, 'kind', REQUEST_FAILED.field),
     count(RECEIVES, FULL_SERVICE),
+    measure(`quantile_over_time(duration, ${LONG.quantile})`, ENTRIES, FULL_SERVICE, 'kind'),
   ]);
-  if (!suspects.some((suspect) => mayNest(suspect, entries, receives))) {
+  if (!suspects.some((suspect) => mayNest(suspect, entries, receives, durations))) {
     return 'unjoined';
   }
   return mayJoin && sum(entries) <= MAX_TRACES ? 'joined' : 'estimated';
 }
 
 /**
- * Whether a service is seen to have several spans for a request, or has too few requests to rule that out. If its jobs
- * are long, no fragment has both spans of one, so it suffices that it has `receive` spans and other consumer spans.
+ * Whether a service is seen to have several spans for a request, or its fragments cannot rule that out: it has too few
+ * requests, long ones, or `receive` spans and other consumer spans, whose jobs may wait in a queue.
  *
  * @param open the number of the service's open spans
  * @param entries the server and consumer spans of all services, by service, kind and `span:requestOutcome`
  * @param receives the `receive` spans of all services, by service
+ * @param durations the quantile {@link LONG} of those server and consumer spans, by service and kind
  */
-function mayNest(open: Series, entries: Series[], receives: Series[]): boolean {
+function mayNest(open: Series, entries: Series[], receives: Series[], durations: Series[]): boolean {
   const isOwn = (one: Series) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE);
   const own = entries.filter(isOwn);
   const received = sum(receives.filter(isOwn));
   return (
     own.some((one) => !labelOf(one, REQUEST_FAILED.field)) ||
+    durations.some((one) => isOwn(one) && Number(one.value) >= LONG.seconds) ||
     (received > 0 && received < sum(own.filter((one) => labelOf(one, 'kind') === 'consumer'))) ||
     (sum(own) - 2 * sum([open]) < ENOUGH_WHOLE && sum([open]) < ENOUGH_OPEN)
   );

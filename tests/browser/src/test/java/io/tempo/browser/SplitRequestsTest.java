@@ -121,6 +121,28 @@ class SplitRequestsTest {
         browser.see(".chart:nth-child(1)", "210 in all");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"SPAN_KIND_SERVER", "SPAN_KIND_CONSUMER"})
+    void longRequestsCountOnceIfEveryOneIsSplit(Span.SpanKind kind, Browser browser)
+            throws Exception {
+        for (int i = 0; i < 1_200; i++) {
+            if (kind == SPAN_KIND_SERVER) {
+                Shop.Made stream = shop.root("chat", "late", start, 60_000);
+                stream.call("chat", "handler", 1, 5).of(kind);
+                stream.finish();
+            } else {
+                Shop.Made receive = shop.root("chat", "jobs", start, 1).of(kind);
+                receive.with(Shop.text("messaging.operation", "receive"));
+                receive.call("chat", "late", 2, 60_000).of(kind);
+                receive.finish();
+            }
+        }
+        send(Split.SEGMENTS);
+
+        open(browser, "");
+        browser.see(".chart:nth-child(1)", "1,200 in all");
+    }
+
     @Test
     void textInAFilterIsNotTakenForAHint(Browser browser) throws Exception {
         Shop.Made root = shop.root("web", "join=false", start, 10);

@@ -243,6 +243,10 @@ record PageRequests(
                             "{ " + entries + " }", "span:service, kind, span:requestOutcome"));
             String receives = "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }";
             get(api, route, count.formatted(receives, "span:service"));
+            String durations =
+                    "{ %s } | quantile_over_time(duration, 0.9) by (span:service, kind) with"
+                        + " (join=false)";
+            get(api, route, durations.formatted(entries));
         }
     }
 
