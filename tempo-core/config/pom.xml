@@ -10,7 +10,7 @@
   <description>The configuration: its schema, records and loader</description>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
   </dependencies>
 

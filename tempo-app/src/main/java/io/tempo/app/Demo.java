@@ -1,11 +1,11 @@
 package io.tempo.app;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.demo.DemoTraffic;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.files.FileTrees;
@@ -74,7 +74,7 @@ final class Demo implements Server.Companion {
         arguments.addAll(flags);
         arguments.add("-storage.trace.local.path=" + demo.folder.resolve("blocks"));
         arguments.add("-live-store.wal.path=" + demo.folder.resolve("live-store"));
-        return Server.run(ConfigLoader.load(arguments), demo);
+        return Server.run(ServerConfigLoader.load(arguments), demo);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.blocks.BlocksCommand;
 import io.tempo.app.config.ConfigCommand;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.export.AnalyseCommand;
 import io.tempo.app.export.ExportCommand;
 import io.tempo.app.export.ImportCommand;
@@ -12,7 +13,6 @@ import io.tempo.app.query.QueryCommand;
 import io.tempo.app.query.StatusCommand;
 import io.tempo.app.redact.RedactCommand;
 import io.tempo.app.token.TokenCommand;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
@@ -80,7 +80,7 @@ final class TempoCommand implements Callable<Integer> {
         }
         LoadedConfig loaded;
         try {
-            loaded = ConfigLoader.load(arguments);
+            loaded = ServerConfigLoader.load(arguments);
         } catch (ConfigException e) {
             System.err.println(e.getMessage());
             return e.exitCode();

@@ -103,7 +103,7 @@ class ArchitectureTest {
         moduleMayUse("storage", "model");
         moduleMayUse("index", "model", "traceql", "storage");
         moduleMayUse("facts", "model", "traceql", "storage", "index");
-        moduleMayUse("config", "model", "traceql");
+        moduleMayUse("config", "model");
         moduleMayUse("runtime", "model", "storage", "config");
         moduleMayUse("kafka", "model", "storage", "config", "runtime");
         moduleMayUse("peers", "model", "storage", "config", "runtime");

@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.testing.Checkout;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +29,7 @@ final class ComposeFilesTest {
     void acceptRedactionsFromTheirMachine(String name) {
         String flag = "-redaction-enabled=true";
         assertThat(Checkout.find("docker/" + name).orElseThrow()).content().contains(flag);
-        assertThat(ConfigLoader.load(List.of(flag)).config().redactionEnabled()).contains(true);
+        assertThat(ServerConfigLoader.load(List.of(flag)).config().redactionEnabled())
+                .contains(true);
     }
 }

@@ -2,8 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
@@ -50,7 +50,7 @@ final class HealthFileTest {
                 %3$s
                 """
                         .formatted(folder, serverKeys, more);
-        LoadedConfig loaded = ConfigLoader.loadYaml("tempo.yaml", yaml);
+        LoadedConfig loaded = ServerConfigLoader.loadYaml("tempo.yaml", yaml);
         TempoProcess process = TempoProcess.start(loaded);
         HealthFile.ofImage().orElseThrow().write(HealthTarget.of(loaded.config(), process));
         return process;

@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +12,7 @@ import java.util.List;
 final class RelativePathNoticeTest {
 
     private static List<String> describe(String yaml) {
-        return RelativePathNotice.describe(ConfigLoader.loadYaml("tempo.yaml", yaml));
+        return RelativePathNotice.describe(ServerConfigLoader.loadYaml("tempo.yaml", yaml));
     }
 
     @Test

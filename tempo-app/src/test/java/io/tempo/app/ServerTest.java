@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +16,7 @@ final class ServerTest {
         "peers: {enabled: true}, false"
     })
     void saysHowToOpenAnApiThatIsOnLocalhostByDefault(String yaml, boolean saysIt) {
-        String hint = Server.howToOpen(ConfigLoader.loadYaml("tempo.yaml", yaml)).orElse("");
+        String hint = Server.howToOpen(ServerConfigLoader.loadYaml("tempo.yaml", yaml)).orElse("");
         assertThat(hint.contains("-server.http-listen-address=0.0.0.0")).isEqualTo(saysIt);
     }
 }

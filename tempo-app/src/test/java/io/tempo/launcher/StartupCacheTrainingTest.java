@@ -3,9 +3,9 @@ package io.tempo.launcher;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.FullSuite;
@@ -34,7 +34,8 @@ final class StartupCacheTrainingTest {
     void aServerTakesItsConfigurationAndAnswersItsQueries() throws Exception {
         int api = FixedPorts.next();
         String yaml = StartupCacheTraining.configuration(folder, api, 0, 0);
-        try (TempoProcess server = TempoProcess.start(ConfigLoader.loadYaml("tempo.yaml", yaml))) {
+        try (TempoProcess server =
+                TempoProcess.start(ServerConfigLoader.loadYaml("tempo.yaml", yaml))) {
             TrainingQueries queries = new TrainingQueries(api);
             Eventually.until("the server is ready", queries::isReady);
             CommandLine load =

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.loader.QueryValidator;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
@@ -70,7 +71,8 @@ class MetricsGeneratorTest {
                           registry: {inject_tenant_id_as: tenant, external_labels: {zone: a}}
                           %s
                         """
-                                .formatted(limits, yaml));
+                                .formatted(limits, yaml),
+                        QueryValidator.REFUSE_ALL);
         overrides = Overrides.start(loaded, new SimpleMeterRegistry());
         generator =
                 new MetricsGenerator(

@@ -1,12 +1,12 @@
 package io.tempo.app.blocks;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.ObjectStores;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.ColumnCache;
@@ -160,7 +160,7 @@ public final class StorageOptions {
         flags.add("-target=all");
         flags.add("-" + EXPAND + "=" + expand);
         try {
-            return ConfigLoader.load(flags).config().storage().trace();
+            return ServerConfigLoader.load(flags).config().storage().trace();
         } catch (ConfigException e) {
             if (e.exitCode() == 2) {
                 throw new ParameterException(spec.commandLine(), e.getMessage(), e);

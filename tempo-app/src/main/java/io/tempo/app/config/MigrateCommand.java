@@ -65,9 +65,9 @@ final class MigrateCommand implements Callable<Integer> {
     /** Loads the result as a server would, and returns its warnings. */
     private static List<ConfigProblem> check(ConfigMigration.Result result) {
         return switch (result.kind()) {
-            case MAIN -> ConfigLoader.loadYaml("result", result.yaml()).warnings();
+            case MAIN -> ServerConfigLoader.loadYaml("result", result.yaml()).warnings();
             case TENANT_LIMITS ->
-                    TenantLimits.parse("result", result.yaml(), ConfigLoader.load(List.of()))
+                    TenantLimits.parse("result", result.yaml(), ServerConfigLoader.load(List.of()))
                             .warnings();
         };
     }

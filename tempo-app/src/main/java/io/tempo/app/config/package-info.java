@@ -1,2 +1,2 @@
-/** {@code tempo config}: commands for configuration files. */
+/** Loads a server's configuration, and has the commands of {@code tempo config}. */
 package io.tempo.app.config;

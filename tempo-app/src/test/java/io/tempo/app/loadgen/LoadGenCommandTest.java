@@ -8,8 +8,8 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.Server;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.Test;
@@ -88,7 +88,8 @@ final class LoadGenCommandTest {
                 metrics_generator: {storage: {path: '%1$s/generator'}}
                 """
                         .formatted(folder);
-        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("tempo.yaml", yaml))) {
+        try (TempoProcess tempo =
+                TempoProcess.start(ServerConfigLoader.loadYaml("tempo.yaml", yaml))) {
             String common =
                     "--protocol=grpc --connections=1 --spans=100 --endpoint=127.0.0.1:"
                             + tempo.otlpGrpcPort();

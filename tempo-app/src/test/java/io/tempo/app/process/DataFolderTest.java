@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.storage.LocalObjectStore;
@@ -32,7 +32,7 @@ final class DataFolderTest {
     @Test
     void onlyUnflushedSpansOfTempoTwoAreWarnedOf() throws IOException {
         LoadedConfig loaded =
-                ConfigLoader.loadYaml(
+                ServerConfigLoader.loadYaml(
                         "t", "storage: {trace: {wal: {path: '%s'}}}".formatted(folder));
         String head = UUID.randomUUID() + "+single-tenant+vParquet4/";
         write(head + "meta.json", 200);
@@ -53,7 +53,7 @@ final class DataFolderTest {
     }
 
     private static String notice(String yaml) {
-        return TempoProcess.dataLocation(ConfigLoader.loadYaml("t", yaml)).orElseThrow();
+        return TempoProcess.dataLocation(ServerConfigLoader.loadYaml("t", yaml)).orElseThrow();
     }
 
     @Test

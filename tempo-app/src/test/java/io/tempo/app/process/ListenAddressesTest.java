@@ -2,7 +2,7 @@ package io.tempo.app.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,8 @@ final class ListenAddressesTest {
                 metrics_generator: {storage: {path: '%1$s/generator'}}
                 """
                         .formatted(folder);
-        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("tempo.yaml", yaml))) {
+        try (TempoProcess tempo =
+                TempoProcess.start(ServerConfigLoader.loadYaml("tempo.yaml", yaml))) {
             assertThat(tempo.addresses())
                     .containsExactly(
                             "look at traces  http://127.0.0.1:" + tempo.httpPort(),

@@ -8,7 +8,7 @@ import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.server.RoutePermission;
 
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,8 @@ class ShellTest {
                 storage: {trace: {backend: local, local: {path: 'FOLDER/blocks'}}}
                 live_store: {wal: {path: 'FOLDER/wal'}, shutdown_marker_dir: 'FOLDER/markers'}
                 """;
-        return new Shell(ConfigLoader.loadYaml("test", yaml.replace("FOLDER", folder.toString())));
+        return new Shell(
+                ServerConfigLoader.loadYaml("test", yaml.replace("FOLDER", folder.toString())));
     }
 
     private static AggregatedHttpResponse get(Shell shell, String path) {

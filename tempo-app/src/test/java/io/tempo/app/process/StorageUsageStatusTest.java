@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.auth.TokenSecrets;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,7 @@ final class StorageUsageStatusTest {
     @Test
     void tokenSeesOnlyTheBlocksOfItsTenants() throws Exception {
         Files.writeString(folder.resolve("tokens.yaml"), TOKENS);
-        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("t", config()))) {
+        try (TempoProcess tempo = TempoProcess.start(ServerConfigLoader.loadYaml("t", config()))) {
             store(tempo, "shop");
             store(tempo, "single-tenant");
 

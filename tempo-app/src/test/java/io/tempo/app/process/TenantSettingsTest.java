@@ -3,8 +3,8 @@ package io.tempo.app.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
@@ -37,7 +37,7 @@ final class TenantSettingsTest {
                           states: {compaction: {block_retention: 90d}}
                         """);
         LoadedConfig loaded =
-                ConfigLoader.loadYaml(
+                ServerConfigLoader.loadYaml(
                         "main", "overrides: {per_tenant_override_config: '%s'}".formatted(file));
         try (Overrides overrides = Overrides.start(loaded, new SimpleMeterRegistry())) {
             TenantSettings settings =

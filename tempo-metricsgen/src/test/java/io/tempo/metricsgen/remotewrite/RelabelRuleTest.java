@@ -21,12 +21,7 @@ class RelabelRuleTest {
                         + yaml
                         + "}]}]}}";
         var receiver =
-                ConfigLoader.loadYaml("test", config)
-                        .config()
-                        .metricsGenerator()
-                        .storage()
-                        .remoteWrite()
-                        .getFirst();
+                ConfigLoader.fromYaml(config).metricsGenerator().storage().remoteWrite().getFirst();
         return RelabelRule.of("rule", receiver.writeRelabelConfigs().getFirst());
     }
 

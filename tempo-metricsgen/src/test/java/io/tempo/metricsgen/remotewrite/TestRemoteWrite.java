@@ -36,7 +36,7 @@ public final class TestRemoteWrite {
         for (String receiver : receivers) {
             yaml.append("    - {").append(receiver).append("}\n");
         }
-        Config config = ConfigLoader.loadYaml("test", yaml.toString()).config();
+        Config config = ConfigLoader.fromYaml(yaml.toString());
         return RemoteWrite.open(
                 config.metricsGenerator().storage(),
                 Overrides.of(config.overrides().defaults()),

@@ -1,9 +1,9 @@
 package io.tempo.browser;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 
 import java.io.IOException;
 import java.net.URI;
@@ -50,7 +50,7 @@ final class RunningTempo implements AutoCloseable {
                         .formatted(server, store, data);
         process =
                 TempoProcess.start(
-                        ConfigLoader.loadYaml("test.yaml", base + String.join("\n", yaml)));
+                        ServerConfigLoader.loadYaml("test.yaml", base + String.join("\n", yaml)));
     }
 
     private RunningTempo(TempoProcess process) {
@@ -61,7 +61,7 @@ final class RunningTempo implements AutoCloseable {
     static RunningTempo unconfigured(Path data) throws StartException {
         return new RunningTempo(
                 TempoProcess.start(
-                        ConfigLoader.load(
+                        ServerConfigLoader.load(
                                 List.of(
                                         "-server.http-listen-port=0",
                                         "-server.grpc-listen-port=0",

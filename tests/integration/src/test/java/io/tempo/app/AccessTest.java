@@ -14,9 +14,9 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServiceConfig;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Target;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.server.RoutePermission;
 import io.tempo.core.testing.Eventually;
@@ -213,7 +213,8 @@ final class AccessTest {
                 multitenancy_enabled: true
                 """
                         .formatted(folder, processes.size(), moreJaegerProtocols);
-        TempoProcess process = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", base + yaml));
+        TempoProcess process =
+                TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", base + yaml));
         processes.put("all-" + processes.size(), process);
         return process;
     }

@@ -23,8 +23,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.server.RoutePermission;
 import io.tempo.core.tempopb.StreamingQuerierGrpc;
@@ -149,7 +149,7 @@ class IncompleteResultsTest {
                 overrides: {defaults: {compaction: {compaction_disabled: true}}}
                 """
                         .formatted(target, data);
-        return TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml + more));
+        return TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml + more));
     }
 
     @AfterEach

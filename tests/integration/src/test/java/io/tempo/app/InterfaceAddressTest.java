@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.netty.util.NetUtil;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +44,8 @@ final class InterfaceAddressTest {
                 storage: {trace: {backend: local, local: {path: "%3$s/blocks"}}}
                 """
                         .formatted(host, NetUtil.toSocketAddressString(host, 0), folder);
-        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml))) {
+        try (TempoProcess tempo =
+                TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml))) {
             List<InetSocketAddress> bound =
                     tempo.servers().stream()
                             .flatMap(server -> server.activePorts().keySet().stream())

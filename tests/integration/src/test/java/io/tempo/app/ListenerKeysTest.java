@@ -2,8 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.FullSuite;
@@ -49,7 +49,7 @@ final class ListenerKeysTest {
                 storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
                 """
                         .formatted(folder, internalPort);
-        LoadedConfig loaded = ConfigLoader.loadYaml("test.yaml", yaml);
+        LoadedConfig loaded = ServerConfigLoader.loadYaml("test.yaml", yaml);
         assertThat(loaded.warnings()).isEmpty();
         tempo = TempoProcess.start(loaded);
     }

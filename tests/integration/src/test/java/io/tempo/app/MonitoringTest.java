@@ -2,9 +2,9 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Target;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.schema.YamlDocument;
 import io.tempo.core.config.schema.YamlNode;
 import io.tempo.core.testing.Checkout;
@@ -315,7 +315,8 @@ final class MonitoringTest {
                                     "partitions: 6",
                                     "partitions: 1\n    consumer_group: monitoring"));
             processes.put(
-                    target, TempoProcess.start(ConfigLoader.load(arguments, config.environment())));
+                    target,
+                    TempoProcess.start(ServerConfigLoader.load(arguments, config.environment())));
         }
     }
 }

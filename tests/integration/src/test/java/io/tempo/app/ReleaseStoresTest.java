@@ -7,8 +7,8 @@ import com.sun.net.httpserver.HttpServer;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.kafka.DuplicateRecordDetector;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
@@ -387,7 +387,7 @@ final class ReleaseStoresTest {
                         0,
                         0,
                         "storage: {trace: {backend: s3, s3: %s}}".formatted(s3));
-        try (var tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml))) {
+        try (var tempo = TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml))) {
             assertThat(tempo.otlpHttpPort()).isPositive();
         }
     }
@@ -410,7 +410,7 @@ final class ReleaseStoresTest {
 
         Server(String deployment, String disk, String more) throws Exception {
             String yaml = store.yaml(deployment, disk, 0, 0, more);
-            process = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml));
+            process = TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml));
             client = new TempoClient(process.httpPort(), 0);
             client.awaitReady();
         }

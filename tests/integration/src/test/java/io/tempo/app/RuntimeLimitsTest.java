@@ -2,8 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AutoClose;
@@ -57,7 +57,7 @@ final class RuntimeLimitsTest {
                     api: {check_for_conflicting_runtime_overrides: true}
                 """
                         .formatted(folder);
-        tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml));
+        tempo = TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml));
     }
 
     private void restart() throws Exception {

@@ -1,6 +1,6 @@
 package io.tempo.integration;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.Checkout;
 import io.tempo.core.testing.FixedPorts;
@@ -109,7 +109,7 @@ public final class DistributedConfig {
 
     /** The configuration of a component in this process; as {@link #arguments}. */
     public LoadedConfig load(String target, String... more) throws IOException {
-        return ConfigLoader.load(arguments(target, more), environment);
+        return ServerConfigLoader.load(arguments(target, more), environment);
     }
 
     /** The file that is distributed. */

@@ -1,8 +1,8 @@
 package io.tempo.integration;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 
 import java.io.IOException;
 import java.net.URI;
@@ -87,7 +87,7 @@ public final class TestTempo implements AutoCloseable {
                 """;
         return new TestTempo(
                 TempoProcess.start(
-                        ConfigLoader.loadYaml(
+                        ServerConfigLoader.loadYaml(
                                 "test.yaml", base + (hasFrontend ? "" : frontend) + yaml)));
     }
 

@@ -1,9 +1,9 @@
 package io.tempo.simulation;
 
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.tasks.PeriodicTask;
@@ -53,7 +53,7 @@ public final class SimulatedProcess {
     }
 
     void start(String yaml) {
-        LoadedConfig loaded = ConfigLoader.loadYaml(name() + ".yaml", yaml);
+        LoadedConfig loaded = ServerConfigLoader.loadYaml(name() + ".yaml", yaml);
         config = loaded.config();
         try {
             server = TempoProcess.start(loaded);

@@ -3,8 +3,8 @@ package io.tempo.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.config.loader.ConditionalDefaults;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.loader.TestConfigLoader;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
@@ -37,7 +37,7 @@ class RecordsTest {
 
     @Test
     void soDoDefaults() {
-        LoadedConfig loaded = ConfigLoader.load(List.of());
+        LoadedConfig loaded = TestConfigLoader.load(List.of());
         Section section = Section.defaults(Schema.ROOT);
         ConditionalDefaults.apply(section, Section.defaults(Schema.ROOT), false, false);
         assertThat(loaded.config()).isEqualTo(Config.of(section));

@@ -18,7 +18,7 @@ import com.nimbusds.jwt.SignedJWT;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.AuthConfig;
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.TestConfigLoader;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
@@ -54,7 +54,10 @@ class AuthenticatorTest {
     @TempDir private Path folder;
 
     private static AuthConfig config(String auth) {
-        return ConfigLoader.loadYaml("test.yaml", "auth: " + auth).config().auth().orElseThrow();
+        return TestConfigLoader.loadYaml("test.yaml", "auth: " + auth)
+                .config()
+                .auth()
+                .orElseThrow();
     }
 
     private void startWithIssuer(boolean multitenancy, String more) {

@@ -8,6 +8,7 @@ import io.tempo.core.config.OverrideLimits;
 import io.tempo.core.config.RateStrategy;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
+import io.tempo.core.config.loader.TestConfigLoader;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
@@ -51,7 +52,7 @@ class OverridesTest {
     }
 
     private static Overrides startWith(String mainFile) {
-        return Overrides.start(ConfigLoader.loadYaml("main", mainFile), new SimpleMeterRegistry());
+        return Overrides.start(TestConfigLoader.loadYaml("main", mainFile), new SimpleMeterRegistry());
     }
 
     @Test
@@ -379,7 +380,7 @@ class OverridesTest {
                   a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
                   b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
-        assertThat(TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of())).warnings())
+        assertThat(TenantLimits.parse("o.yaml", text, TestConfigLoader.load(List.of())).warnings())
                 .map(Object::toString)
                 .containsExactly(
                         "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"

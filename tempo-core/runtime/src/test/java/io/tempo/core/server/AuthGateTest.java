@@ -26,7 +26,7 @@ import io.tempo.core.auth.InternalToken;
 import io.tempo.core.auth.TokenSecrets;
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.TestConfigLoader;
 import io.tempo.core.tasks.OutcomeCounter;
 import io.tempo.core.testing.TestIssuer;
 import io.tempo.core.testing.TestServers;
@@ -90,7 +90,8 @@ class AuthGateTest {
                         .formatted(TokenSecrets.sha256("ops")));
         Path file = Files.writeString(folder.resolve("tokens.yaml"), list);
         Config config =
-                ConfigLoader.loadYaml("test.yaml", yaml.replace("FILE", file.toString())).config();
+                TestConfigLoader.loadYaml("test.yaml", yaml.replace("FILE", file.toString()))
+                        .config();
         tokens =
                 config.auth()
                         .map(a ->

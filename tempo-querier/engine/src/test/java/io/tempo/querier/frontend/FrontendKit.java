@@ -149,10 +149,8 @@ public final class FrontendKit {
 
     FrontendKit(RecentSource recent, long answerBytes, String... yaml) throws IOException {
         this.config =
-                ConfigLoader.loadYaml(
-                                "test.yaml",
+                ConfigLoader.fromYaml(
                                 yaml.length == 0 ? SMALL_JOBS : String.join("\n", yaml))
-                        .config()
                         .queryFrontend();
         FrontendMetrics metrics = new FrontendMetrics(meters);
         this.queue = new JobQueue(config.maxOutstandingPerTenant(), metrics);

@@ -8,8 +8,8 @@ import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.PrometheusServer;
 
@@ -66,7 +66,7 @@ final class GoClientTest {
                 storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
                 """
                         .formatted(folder, jaegerPort);
-        tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml));
+        tempo = TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml));
     }
 
     @Test

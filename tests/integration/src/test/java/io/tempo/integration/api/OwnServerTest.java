@@ -14,8 +14,8 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.app.Outcome;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
 
@@ -49,7 +49,7 @@ final class OwnServerTest {
     static void start(@TempDir Path data) throws Exception {
         tempo =
                 TempoProcess.start(
-                        ConfigLoader.load(
+                        ServerConfigLoader.load(
                                 List.of(
                                         "-server.http-listen-port=0",
                                         "-server.grpc-listen-port=0",

@@ -3,9 +3,9 @@ package io.tempo.integration.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.app.Outcome;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
@@ -68,7 +68,7 @@ class ClusterRedactionTest {
                 storage: {trace: {backend: local, blocklist_poll: 250ms, local: {path: '%s'}}}
                 """
                         .formatted(target, SharedBroker.get().address(), schedulerPort, folder);
-        processes.push(TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml)));
+        processes.push(TempoProcess.start(ServerConfigLoader.loadYaml("test.yaml", yaml)));
         return processes.getFirst();
     }
 

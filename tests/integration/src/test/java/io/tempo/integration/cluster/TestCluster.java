@@ -3,9 +3,9 @@ package io.tempo.integration.cluster;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
 import io.tempo.core.testing.ChildJvm;
@@ -86,7 +86,7 @@ final class TestCluster implements AutoCloseable {
             Files.writeString(file, yaml(this));
             List<String> arguments = List.of("-target=" + target, "-config.file=" + file);
             if (shares) {
-                part = TempoProcess.start(ConfigLoader.load(arguments));
+                part = TempoProcess.start(ServerConfigLoader.load(arguments));
                 return;
             }
             // One that was killed has left its files.
@@ -301,7 +301,7 @@ final class TestCluster implements AutoCloseable {
         String yaml = "storage:\n  trace:\n    " + storage();
         return S3ObjectStore.open(
                 "storage.trace.s3",
-                ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().s3(),
+                ServerConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().s3(),
                 new SimpleMeterRegistry());
     }
 

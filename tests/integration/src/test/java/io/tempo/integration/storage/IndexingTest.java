@@ -7,6 +7,7 @@ import com.google.common.collect.Maps;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.Outcome;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.app.process.ObjectStores;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
@@ -16,7 +17,6 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.facts.FactsPart;
 import io.tempo.core.index.IndexEntry;
@@ -315,7 +315,7 @@ class IndexingTest {
                                 schedulerPort,
                                 storage,
                                 more);
-        return ConfigLoader.loadYaml("test.yaml", yaml);
+        return ServerConfigLoader.loadYaml("test.yaml", yaml);
     }
 
     private TempoProcess start(String target, String more) throws StartException {

@@ -51,7 +51,7 @@ class AzureConnectionTest {
                 "storage: {trace: {backend: azure, azure: {container_name: c, " + keys + "}}}";
         AzureObjectStore.open(
                         "storage.trace.azure",
-                        ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().azure(),
+                        ConfigLoader.fromYaml(yaml).storage().trace().azure(),
                         new SimpleMeterRegistry(),
                         environment,
                         new ResettableAzureHttpClient(() -> this::answer),

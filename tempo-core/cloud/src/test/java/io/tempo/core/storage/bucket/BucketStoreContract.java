@@ -82,7 +82,7 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
 
     protected static StorageConfig.Trace config(String backend, String keys) {
         String yaml = "storage: {trace: {backend: %s, %s: {%s}}}".formatted(backend, backend, keys);
-        return ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace();
+        return ConfigLoader.fromYaml(yaml).storage().trace();
     }
 
     @Override

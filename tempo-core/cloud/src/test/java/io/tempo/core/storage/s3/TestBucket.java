@@ -24,9 +24,8 @@ final class TestBucket {
 
     /** A configuration as of a file. */
     static S3Config config(String yaml) {
-        return ConfigLoader.loadYaml(
-                        "test.yaml", "storage: {trace: {backend: s3, s3: " + yaml + "}}")
-                .config()
+        return ConfigLoader.fromYaml(
+                        "storage: {trace: {backend: s3, s3: " + yaml + "}}")
                 .storage()
                 .trace()
                 .s3();

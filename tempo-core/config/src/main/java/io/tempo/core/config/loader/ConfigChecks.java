@@ -9,8 +9,6 @@ import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.TraceQlException;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -50,6 +48,7 @@ final class ConfigChecks {
 
     private final Section values;
     private final boolean isConverted;
+    private final QueryValidator validator;
     private final Map<String, Position> positions;
     private final List<ConfigProblem> errors = new ArrayList<>();
     private final List<ConfigProblem> blockers = new ArrayList<>();
@@ -58,7 +57,8 @@ final class ConfigChecks {
     /**
      * @param isConverted whether the file is one of Tempo 2
      */
-    ConfigChecks(Section values, Map<String, Position> positions, boolean isConverted) {
+    ConfigChecks(Section values, Map<String, Position> positions, boolean isConverted, QueryValidator validator) {
+        this.validator = validator;
         this.isConverted = isConverted;
         this.values = values;
         this.positions = positions;
@@ -86,7 +86,7 @@ final class ConfigChecks {
         caches();
         tokens();
         receivers();
-        LimitChecks limits = new LimitChecks(positions, errors);
+        LimitChecks limits = new LimitChecks(positions, errors, validator);
         limits.limits(values.section("overrides").section("defaults"), "overrides.defaults");
         String columns = "storage.trace.block.parquet_dedicated_columns";
         limits.dedicatedColumns(sections(columns), columns);
@@ -214,11 +214,9 @@ final class ConfigChecks {
             if (name.isBlank() || !names.add(name)) {
                 error("ui.queries[" + i + "].name", "expected a name that no other query has, found '" + name + "'");
             }
-            try {
-                TraceQl.parseAndValidate(queries.get(i).text("query"));
-            } catch (TraceQlException e) {
-                error("ui.queries[" + i + "].query", e.getMessage());
-            }
+            String path = "ui.queries[" + i + "].query";
+            validator.problemOf(queries.get(i).text("query"), QueryValidator.Use.DISPLAY)
+                    .ifPresent(message -> error(path, message));
         }
     }
 

@@ -54,39 +54,33 @@ public final class ConfigLoader {
     /** Whether the process runs in the container image, whose own localhost no client reaches. */
     private final boolean inImage;
 
-    private ConfigLoader(Map<String, String> environment) {
+    private final QueryValidator queries;
+
+    private ConfigLoader(Map<String, String> environment, QueryValidator queries) {
+        this.queries = queries;
         inImage = "true".equals(environment.get("TEMPO_IN_IMAGE"));
     }
 
     /**
-     * Reads a command line and what it names, with the environment of this process.
+     * Reads a command line and what it names.
      *
      * @param arguments of the process, flags only
      * @throws ConfigException whose message is ready to be printed and whose {@link
      *     ConfigException#exitCode} to end with
      */
-    public static LoadedConfig load(List<String> arguments) {
-        return load(arguments, System.getenv());
-    }
-
-    /**
-     * {@link #load(List)} with another environment.
-     *
-     * @throws ConfigException see {@link #load(List)}
-     */
-    public static LoadedConfig load(List<String> arguments, Map<String, String> environment) {
+    public static LoadedConfig load(List<String> arguments, Map<String, String> environment, QueryValidator queries) {
         CommandLine line = CommandLine.parse(arguments);
         return switch (line.mode()) {
-            case HELP, VERSION, HEALTH -> new ConfigLoader(environment).finish(line, false, false);
+            case HELP, VERSION, HEALTH -> new ConfigLoader(environment, queries).finish(line, false, false);
             case RUN, VERIFY ->
                     line.file().isEmpty()
-                            ? new ConfigLoader(environment).withFlags(line).finish(line, false, true)
-                            : loadFile(line, environment);
+                            ? new ConfigLoader(environment, queries).withFlags(line).finish(line, false, true)
+                            : loadFile(line, environment, queries);
         };
     }
 
     /** A file that is valid as it is never gets converted, which would move its data folder. */
-    private static LoadedConfig loadFile(CommandLine line, Map<String, String> environment) {
+    private static LoadedConfig loadFile(CommandLine line, Map<String, String> environment, QueryValidator queries) {
         String text = readFile(line.file());
         YamlNode.Mapping root =
                 parse(
@@ -94,7 +88,7 @@ public final class ConfigLoader {
                         line.expandEnvironment()
                                 ? Environment.expand(line.file(), text, environment)
                                 : ExpandedText.of(text));
-        ConfigLoader loader = new ConfigLoader(environment);
+        ConfigLoader loader = new ConfigLoader(environment, queries);
         try {
             loader.document(root).withFlags(line);
             loader.warnOfReceivers(root, line);
@@ -113,7 +107,7 @@ public final class ConfigLoader {
                                 || !YamlTree.text(YamlTree.of(root).get(sign.path())).equals("vParquet3");
                 throw hasOtherSign ? refused : invalid;
             }
-            loader = new ConfigLoader(environment);
+            loader = new ConfigLoader(environment, queries);
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());
             loader.document(ExpandedValues.decide(old.root(), Schema.ROOT)).withFlags(line);
@@ -154,8 +148,8 @@ public final class ConfigLoader {
      * @param source its name in messages
      * @throws ConfigException saying what is wrong with it
      */
-    public static LoadedConfig loadYaml(String source, String yaml) {
-        ConfigLoader loader = new ConfigLoader(Map.of());
+    public static LoadedConfig loadYaml(String source, String yaml, QueryValidator queries) {
+        ConfigLoader loader = new ConfigLoader(Map.of(), queries);
         loader.document(parse(source, ExpandedText.of(yaml)));
         loader.refuseLegacyLimits();
         return loader.finish(CommandLine.parse(List.of("-config.verify")), true, false);
@@ -163,16 +157,16 @@ public final class ConfigLoader {
 
     /** The configuration of a process that was started without a file or flags. */
     public static Config defaults() {
-        return load(List.of()).config();
+        return load(List.of(), System.getenv(), QueryValidator.REFUSE_ALL).config();
     }
 
     /**
-     * The configuration in a YAML document; see {@link #loadYaml}.
+     * The configuration in a YAML document without queries; see {@link #loadYaml}.
      *
      * @throws ConfigException if the document is invalid
      */
     public static Config fromYaml(String yaml) {
-        return loadYaml("config", yaml).config();
+        return loadYaml("config", yaml, QueryValidator.REFUSE_ALL).config();
     }
 
     /** The flags, for {@code tempo help flags}. */
@@ -363,7 +357,7 @@ public final class ConfigLoader {
             values.setAt("multitenancy_enabled", true);
         }
         ConditionalDefaults.apply(values, defaults, file, inImage || (fileOpensReceiver && ConditionalDefaults.opensReceiver(values)));
-        ConfigChecks checks = new ConfigChecks(values, positions, isConverted);
+        ConfigChecks checks = new ConfigChecks(values, positions, isConverted, queries);
         checks.run();
         List<ConfigProblem> unsupported = new ArrayList<>();
         UnsupportedKeys.find(values, defaults, "", positions, unsupported);
@@ -386,7 +380,8 @@ public final class ConfigLoader {
                 line.healthUrl(),
                 new EffectiveConfig(values, defaults),
                 Map.copyOf(positions),
-                isConverted);
+                isConverted,
+                queries);
     }
 
     /** Whether to go on without the key's effect would leave open what somebody meant to close. */

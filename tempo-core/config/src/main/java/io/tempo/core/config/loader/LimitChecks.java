@@ -3,10 +3,6 @@ package io.tempo.core.config.loader;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Section;
-import io.tempo.core.search.MatchingTraces;
-import io.tempo.core.traceql.Query;
-import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.TraceQlException;
 
 import java.util.HashSet;
 import java.util.List;
@@ -18,8 +14,10 @@ final class LimitChecks {
 
     private final Map<String, Position> positions;
     private final List<ConfigProblem> problems;
+    private final QueryValidator queries;
 
-    LimitChecks(Map<String, Position> positions, List<ConfigProblem> problems) {
+    LimitChecks(Map<String, Position> positions, List<ConfigProblem> problems, QueryValidator queries) {
+        this.queries = queries;
         this.positions = positions;
         this.problems = problems;
     }
@@ -31,26 +29,13 @@ final class LimitChecks {
         
         List<Section> traces = limits.section("compaction").sections("trace_retention");
         for (int i = 0; i < traces.size(); i++) {
-            query(
-                    traces.get(i).text("query"),
-                    path + ".compaction.trace_retention[" + i + "].query");
+            String at = path + ".compaction.trace_retention[" + i + "].query";
+            queries.problemOf(traces.get(i).text("query"), QueryValidator.Use.DELETION)
+                    .ifPresent(message -> problem(at, message));
         }
         labels(
                 (Map<?, ?>) limits.at("cost_attribution.dimensions"),
                 path + ".cost_attribution.dimensions");
-    }
-
-    private void query(String query, String path) {
-        try {
-            Query parsed = TraceQl.parseAndValidate(query);
-            if (parsed.isMetrics()) {
-                problem(path, "expected a search query, found a metrics query");
-            } else {
-                MatchingTraces.checkForDeletion(parsed);
-            }
-        } catch (TraceQlException e) {
-            problem(path, e.getMessage());
-        }
     }
 
     void dedicatedColumns(List<Section> columns, String path) {

@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param effective every key with its value, for the status page
  * @param positions where each key was written, by its path
  * @param isConverted whether the file is one of Tempo 2, and was converted in memory
+ * @param queries validates the queries of files that are read later
  */
 public record LoadedConfig(
         Mode mode,
@@ -32,7 +33,8 @@ public record LoadedConfig(
         Optional<String> healthUrl,
         EffectiveConfig effective,
         Map<String, Position> positions,
-        boolean isConverted) {
+        boolean isConverted,
+        QueryValidator queries) {
 
     /** The action that the command line requests. */
     public enum Mode {

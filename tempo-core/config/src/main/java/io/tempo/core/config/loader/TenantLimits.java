@@ -99,7 +99,7 @@ public record TenantLimits(
                 new LimitProfiles(entries(root, LimitProfiles.KEY, "profiles", problems), problems);
         Reader reader =
                 new Reader(
-                        config, inherited, profiles, problems, warnings, byTenant, new HashSet<>());
+                        config, main.queries(), inherited, profiles, problems, warnings, byTenant, new HashSet<>());
         // Unused profiles are checked too. Tenants would only repeat the errors of used ones.
         profiles.forEach((path, limits) -> reader.decode(limits, path, new Decoder()));
         if (problems.isEmpty()) {
@@ -172,6 +172,7 @@ public record TenantLimits(
 
     private record Reader(
             OverridesConfig config,
+            QueryValidator queries,
             InheritedLimits inherited,
             LimitProfiles profiles,
             List<ConfigProblem> problems,
@@ -240,7 +241,7 @@ public record TenantLimits(
             decoder.decode(written, limits, path);
             List<ConfigProblem> wrong = new ArrayList<>(decoder.problems());
             if (wrong.isEmpty()) {
-                new LimitChecks(decoder.positions(), wrong).limits(limits, path);
+                new LimitChecks(decoder.positions(), wrong, queries).limits(limits, path);
             }
             problems.addAll(wrong);
             return wrong.isEmpty() ? limits : null;

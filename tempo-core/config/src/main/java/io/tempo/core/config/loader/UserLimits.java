@@ -124,7 +124,7 @@ public final class UserLimits {
         Section limits = Section.zero(Schema.LIMITS);
         List<ConfigProblem> problems = new ArrayList<>(decode(limits));
         if (problems.isEmpty()) {
-            new LimitChecks(Map.of(), problems).limits(limits, "");
+            new LimitChecks(Map.of(), problems, QueryValidator.REFUSE_ALL).limits(limits, "");
             checkValues(limits, problems);
         }
         if (!problems.isEmpty()) {

@@ -24,7 +24,7 @@ import java.util.Map;
 class CommandLineTest {
 
     private static LoadedConfig load(String... arguments) {
-        return ConfigLoader.load(List.of(arguments), Map.of("PORT", "3333"));
+        return TestConfigLoader.load(List.of(arguments), Map.of("PORT", "3333"));
     }
 
     @Test

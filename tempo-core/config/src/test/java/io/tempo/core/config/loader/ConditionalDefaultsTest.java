@@ -42,7 +42,7 @@ final class ConditionalDefaultsTest {
                 distributor: {exceptions_from_logs: true}
                 overrides: {defaults: {metrics_generator: {processors: [service-graphs, span-metrics]}}}
                 """;
-        assertThat(load(optIn, flag)).isEqualTo(ConfigLoader.load(List.of(flag)).config());
+        assertThat(load(optIn, flag)).isEqualTo(TestConfigLoader.load(List.of(flag)).config());
     }
 
     @ParameterizedTest
@@ -72,7 +72,7 @@ final class ConditionalDefaultsTest {
         "-query-frontend.mcp-server.enabled=false, false"
     })
     void mcpIsOnOnlyOnLocalhost(String flag, boolean isOn) {
-        LoadedConfig loaded = ConfigLoader.load(List.of(flag), Map.of());
+        LoadedConfig loaded = TestConfigLoader.load(List.of(flag), Map.of());
         assertThat(loaded.config().queryFrontend().mcpServer().enabled()).isEqualTo(isOn);
         assertThat(loaded.warnings().toString()).doesNotContain("MCP");
     }
@@ -110,7 +110,7 @@ final class ConditionalDefaultsTest {
 
     @Test
     void imageListensOnAllInterfaces() {
-        Config config = ConfigLoader.load(List.of(), Map.of("TEMPO_IN_IMAGE", "true")).config();
+        Config config = TestConfigLoader.load(List.of(), Map.of("TEMPO_IN_IMAGE", "true")).config();
         assertThat(addresses(config)).containsOnly("");
     }
 
@@ -166,7 +166,8 @@ final class ConditionalDefaultsTest {
                     """)
     void entryInheritsTheRateAndBurstThatItLeavesOut(
             boolean multitenancy, String entry, long rate, long burst) throws IOException {
-        LoadedConfig main = ConfigLoader.loadYaml("main", "multitenancy_enabled: " + multitenancy);
+        LoadedConfig main =
+                TestConfigLoader.loadYaml("main", "multitenancy_enabled: " + multitenancy);
         TenantLimits entries =
                 TenantLimits.parse("limits", "overrides: {a: {" + entry + "}}", main);
         OverrideLimits.Ingestion limits = entries.byTenant().get("a").ingestion();
@@ -195,7 +196,7 @@ final class ConditionalDefaultsTest {
     private Config load(String yaml, String... flags) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(flags));
         arguments.add("-config.file=" + Files.writeString(folder.resolve("tempo.yaml"), yaml));
-        return ConfigLoader.load(arguments, Map.of()).config();
+        return TestConfigLoader.load(arguments, Map.of()).config();
     }
 
     private static List<String> addresses(Config config) {

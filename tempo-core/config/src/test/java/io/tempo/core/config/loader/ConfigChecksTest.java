@@ -56,11 +56,7 @@ class ConfigChecksTest {
                 "ui: {links: [{title: Logs, url: 'javascript:alert(1)'}]} | ui.links[0].url:"
                         + " expected an address",
                 "ui: {links: [{title: Logs, url: 'https://{host}/'}]} | ui.links[0].url: expected",
-                "ui: {queries: [{name: Slow, query: '{ duration > }'}]} | ui.queries[0].query: parse error at line 1, col 14",
-                "ui: {queries: [{name: Slow, query: '{ duration > true }'}]} | ui.queries[0].query: invalid query",
                 "ui: {queries: [{name: All, query: '{}'}, {name: All, query: '{}'}]} | ui.queries[1].name: expected a name that no other",
-                "overrides: {defaults: {compaction: {trace_retention: [{query: '{ trace.user = 1 }', retention: 1d}]}}}"
-                        + " | write .user, which matches any span",
                 "query_frontend: {url_deny_list: ['(']} | query_frontend.url_deny_list: expected a"
                         + " regular expression",
                 "query_frontend: {url_deny_list: ['((a{1000}){1000}){1000}']} |"
@@ -78,8 +74,6 @@ class ConfigChecksTest {
                 "backend_worker: {compaction: {block_retention: 2592000000}} | has no unit",
                 "backend_worker: {compaction: {compacted_block_retention: 1}} | has no unit",
                 "backend_worker: {compaction: {max_bytes: 5 apples}} | expected a size such as 50GiB",
-                "overrides: {defaults: {compaction: {trace_retention: [{query: '{', retention: 1d}]}}}"
-                        + " | overrides.defaults.compaction.trace_retention[0].query: parse error",
                 "storage: {trace: {s3: {part_size: 5}}} | storage.trace.s3.part_size: expected 0 or"
                         + " at least",
                 "http_api_prefix: x | http_api_prefix: expected a leading slash",
@@ -210,7 +204,7 @@ class ConfigChecksTest {
         Path file = directory.resolve("t.yaml");
         Files.writeString(
                 file, "distributor: {receivers: {otlp: {protocols: {grpc: {auth: {a: b}}}}}}");
-        assertThatThrownBy(() -> ConfigLoader.load(List.of("-config.file=" + file)))
+        assertThatThrownBy(() -> TestConfigLoader.load(List.of("-config.file=" + file)))
                 .hasMessageEndingWith(
                         ":1:53: distributor.receivers.otlp.protocols.grpc.auth is not supported and"
                                 + " has no effect");
@@ -220,9 +214,9 @@ class ConfigChecksTest {
     void aBackendThatThereIsNotIsRefusedAtStart() {
         assertThat(warnings("storage: {trace: {backend: gcs}}").getFirst())
                 .contains("storage.trace.gcs.bucket_name", "is required");
-        assertThatThrownBy(() -> ConfigLoader.load(List.of("-storage.trace.backend=azure")))
+        assertThatThrownBy(() -> TestConfigLoader.load(List.of("-storage.trace.backend=azure")))
                 .hasMessageContaining("storage.trace.azure.container_name");
-        assertThatThrownBy(() -> ConfigLoader.load(List.of("-storage.trace.backend=s3")))
+        assertThatThrownBy(() -> TestConfigLoader.load(List.of("-storage.trace.backend=s3")))
                 .hasMessageContaining("storage.trace.s3.bucket is required");
     }
 

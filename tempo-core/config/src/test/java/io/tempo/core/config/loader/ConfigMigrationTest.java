@@ -146,7 +146,8 @@ final class ConfigMigrationTest {
                 """;
         ConfigMigration.Result result = ConfigMigration.migrate("old", old);
         var limits =
-                TenantLimits.parse("new", result.yaml(), ConfigLoader.load(List.of())).byTenant();
+                TenantLimits.parse("new", result.yaml(), TestConfigLoader.load(List.of()))
+                        .byTenant();
         assertThat(limits.get("audit.eu").compaction().blockRetention()).hasHours(2160);
         assertThat(limits.get("audit.eu").metricsGenerator().processors())
                 .containsExactly("span-metrics");

@@ -144,7 +144,7 @@ class DefaultsTest {
 
     @Test
     void withoutAFileEverythingIsLocal() {
-        LoadedConfig loaded = ConfigLoader.load(List.of());
+        LoadedConfig loaded = TestConfigLoader.load(List.of());
         Config config = loaded.config();
         assertThat(loaded.zeroConfig()).isTrue();
         assertThat(loaded.mode()).isEqualTo(LoadedConfig.Mode.RUN);

@@ -20,6 +20,6 @@ final class Documents {
 
     /** Loads with the document as the file, as {@code -config.verify} does. */
     static LoadedConfig load(String yaml) {
-        return ConfigLoader.loadYaml("tempo.yaml", yaml);
+        return TestConfigLoader.loadYaml("tempo.yaml", yaml);
     }
 }

@@ -52,7 +52,7 @@ class EffectiveConfigTest {
                     Documents.load(loaded.effective().yaml(mode).replace("<secret>", "hunter2"));
             assertThat(again.config()).isEqualTo(loaded.config());
         }
-        LoadedConfig defaults = ConfigLoader.load(List.of());
+        LoadedConfig defaults = TestConfigLoader.load(List.of());
         assertThat(Documents.load(defaults.effective().yaml("defaults")).config())
                 .isEqualTo(defaults.config());
     }
@@ -120,7 +120,7 @@ class EffectiveConfigTest {
 
     @Test
     void anotherModeIsRefused() {
-        EffectiveConfig effective = ConfigLoader.load(List.of()).effective();
+        EffectiveConfig effective = TestConfigLoader.load(List.of()).effective();
         assertThat(effective.yaml(null)).isEqualTo(effective.yaml(""));
         assertThatThrownBy(() -> effective.yaml("x"))
                 .hasMessage("unknown value for mode query parameter: x");

@@ -32,7 +32,7 @@ class ExpandedValuesTest {
         for (int i = 0; i < variables.length; i += 2) {
             environment.put(variables[i], variables[i + 1]);
         }
-        return ConfigLoader.load(
+        return TestConfigLoader.load(
                         List.of("-config.file=" + file, "-config.expand-env", "-config.verify"),
                         environment)
                 .config();

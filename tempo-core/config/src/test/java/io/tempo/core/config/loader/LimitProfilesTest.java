@@ -16,7 +16,7 @@ final class LimitProfilesTest {
     private static final String LONG = "{compaction: {block_retention: 300d}}";
 
     private static TenantLimits parse(String text) {
-        return TenantLimits.parse("limits", text, ConfigLoader.loadYaml("main", ""));
+        return TenantLimits.parse("limits", text, TestConfigLoader.loadYaml("main", ""));
     }
 
     @Test

@@ -98,14 +98,14 @@ class ProbesTest {
 
         // Here durations may have days.
         if ((probe.accepted && !REFUSED_AT_ONCE_HERE.contains(probe.id)) || probe.id.equals("duration-days-go")) {
-            LoadedConfig loaded = ConfigLoader.load(arguments, probe.environment);
+            LoadedConfig loaded = TestConfigLoader.load(arguments, probe.environment);
             assertThat(loaded.mode()).isEqualTo(LoadedConfig.Mode.VERIFY);
             assertThat(loaded.warnings()).hasSizeGreaterThanOrEqualTo(probe.warnings);
         } else {
             ConfigException refusal =
                     catchThrowableOfType(
                             ConfigException.class,
-                            () -> ConfigLoader.load(arguments, probe.environment));
+                            () -> TestConfigLoader.load(arguments, probe.environment));
             assertThat(refusal).isNotNull();
             assertThat(refusal.exitCode()).isEqualTo(probe.accepted ? 1 : probe.exit);
             ConfigProblem problem = refusal.problems().getFirst();

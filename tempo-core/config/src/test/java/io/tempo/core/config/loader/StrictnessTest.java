@@ -235,7 +235,7 @@ class StrictnessTest {
 
     @Test
     void aMissingFileIsNamed() {
-        assertThatThrownBy(() -> ConfigLoader.load(List.of("-config.file=/no/such.yaml")))
+        assertThatThrownBy(() -> TestConfigLoader.load(List.of("-config.file=/no/such.yaml")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("/no/such.yaml: there is no such file");
     }

@@ -14,7 +14,7 @@ final class TeamServerTest {
     @Test
     void flagsSetLimitsAndTokensAndChangeNoAddress() {
         LoadedConfig loaded =
-                ConfigLoader.load(
+                TestConfigLoader.load(
                         List.of(
                                 "-backend-worker.compaction.max-bytes=5GiB",
                                 "-backend-worker.compaction.block-retention=1.5d12h",
@@ -44,10 +44,12 @@ final class TeamServerTest {
 
     @Test
     void authEnabledMeansMultitenancyAndWarnsWithoutTokens() {
-        LoadedConfig loaded = ConfigLoader.load(List.of("-auth.enabled"));
+        LoadedConfig loaded = TestConfigLoader.load(List.of("-auth.enabled"));
         assertThat(loaded.config().multitenancyEnabled()).isTrue();
         assertThat(loaded.warnings().toString()).contains("asks for no token", "-auth.tokens-file");
-        assertThat(ConfigLoader.load(List.of("-auth.enabled", "-auth.tokens-file=t")).warnings())
+        assertThat(
+                        TestConfigLoader.load(List.of("-auth.enabled", "-auth.tokens-file=t"))
+                                .warnings())
                 .isEmpty();
     }
 }

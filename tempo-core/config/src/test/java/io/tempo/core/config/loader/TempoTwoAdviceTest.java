@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class TempoTwoAdviceTest {
 
     private static String warnings(String yaml) {
-        return ConfigLoader.loadYaml("test", yaml).warnings().toString();
+        return TestConfigLoader.loadYaml("test", yaml).warnings().toString();
     }
 
     @ParameterizedTest

@@ -32,7 +32,7 @@ final class TempoTwoConfigFileTest {
     private LoadedConfig load(String yaml, String... flags) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(flags));
         arguments.add("-config.file=" + Files.writeString(folder.resolve("t.yaml"), yaml));
-        return ConfigLoader.load(arguments, Map.of("KEEP", "72h"));
+        return TestConfigLoader.load(arguments, Map.of("KEEP", "72h"));
     }
 
     @Test

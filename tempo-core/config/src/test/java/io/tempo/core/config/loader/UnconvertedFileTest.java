@@ -27,7 +27,7 @@ final class UnconvertedFileTest {
     private LoadedConfig load(String yaml, String... flags) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(flags));
         arguments.add("-config.file=" + Files.writeString(folder.resolve("t.yaml"), yaml));
-        return ConfigLoader.load(arguments, Map.of());
+        return TestConfigLoader.load(arguments, Map.of());
     }
 
     @ParameterizedTest

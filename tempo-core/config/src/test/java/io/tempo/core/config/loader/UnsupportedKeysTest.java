@@ -31,7 +31,7 @@ final class UnsupportedKeysTest {
 
     private LoadedConfig load(String yaml) throws IOException {
         Path file = Files.writeString(folder.resolve("t.yaml"), yaml);
-        return ConfigLoader.load(List.of("-config.file=" + file), Map.of());
+        return TestConfigLoader.load(List.of("-config.file=" + file), Map.of());
     }
 
     private String warning(String yaml) throws IOException {

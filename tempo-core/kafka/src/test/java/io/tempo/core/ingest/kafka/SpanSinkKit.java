@@ -76,7 +76,7 @@ abstract class SpanSinkKit<K extends KafkaServer> {
         String yaml =
                 "ingest:\n  kafka:\n    address: %s\n    topic: %s\n    auto_create_topic_default_partitions: 4\n%s%s"
                         .formatted(address, topic, time, more);
-        return ConfigLoader.loadYaml("test", yaml).config().ingest().kafka();
+        return ConfigLoader.fromYaml(yaml).ingest().kafka();
     }
 
     static SpanBatch batch(long traceId, long spanId) throws Exception {

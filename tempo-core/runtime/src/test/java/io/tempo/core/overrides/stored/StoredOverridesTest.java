@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.loader.TestConfigLoader;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
@@ -56,7 +56,7 @@ final class StoredOverridesTest {
         Path runtime = folder.resolve("runtime.yaml");
         Files.writeString(runtime, "overrides: {shop: {forwarders: [file]}}");
         LoadedConfig loaded =
-                ConfigLoader.loadYaml(
+                TestConfigLoader.loadYaml(
                         "test", "overrides: {per_tenant_override_config: '" + runtime + "'}");
         Overrides overrides = Overrides.start(loaded, new SimpleMeterRegistry());
         StoredOverrides stored =

@@ -3,7 +3,7 @@ package io.tempo.core.ingest.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.app.config.ServerConfigLoader;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.SharedBroker;
@@ -28,7 +28,7 @@ class KafkaTlsTest {
         String yaml =
                 "ingest:\n  kafka:\n    address: %s\n    topic: spans\n    tls_enabled: true\n%s"
                         .formatted(SharedBroker.get().tlsAddress(), tls);
-        var kafka = ConfigLoader.loadYaml("test", yaml).config().ingest().kafka();
+        var kafka = ServerConfigLoader.loadYaml("test", yaml).config().ingest().kafka();
         try (Admin admin = Admin.create(KafkaClientSettings.admin(kafka, Duration.ofSeconds(60)))) {
             return admin.describeCluster().nodes().get().size();
         } catch (ExecutionException e) {

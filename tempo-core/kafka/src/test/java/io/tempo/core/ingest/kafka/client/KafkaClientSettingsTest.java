@@ -20,7 +20,7 @@ class KafkaClientSettingsTest {
         String yaml =
                 "ingest: {kafka: {address: 'localhost:9092', topic: spans, tls_enabled: true, %s: '%s'}}"
                         .formatted(key, file);
-        return ConfigLoader.loadYaml("test", yaml).config().ingest().kafka();
+        return ConfigLoader.fromYaml(yaml).ingest().kafka();
     }
 
     @Test
