@@ -419,6 +419,12 @@ public final class TableWithoutLogs implements TraceTable {
     }
 
     @Override
+    public StringColumn cachedColumn(Object key, Supplier<StringColumn> compute) {
+        // Each view of the stored rows has its own column.
+        return stored.cachedColumn(List.of(key, keepsRecords), compute);
+    }
+
+    @Override
     public AttributeColumn attribute(AttributeScope scope, String key) {
         if (!renumbers(scope)) {
             return stored.attribute(scope, key);

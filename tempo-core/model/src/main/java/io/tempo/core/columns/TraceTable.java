@@ -86,6 +86,16 @@ public interface TraceTable {
         return compute.get();
     }
 
+    /**
+     * A column that follows from the table alone, and is expensive to compute. A block's table keeps
+     * it for later queries on the same rows, so nobody may change it.
+     *
+     * @param key identifies the computation, by {@code equals}
+     */
+    default StringColumn cachedColumn(Object key, Supplier<StringColumn> compute) {
+        return compute.get();
+    }
+
     /** The attribute that every resource has: an empty text where it was not sent. */
     String SERVICE_NAME = "service.name";
 

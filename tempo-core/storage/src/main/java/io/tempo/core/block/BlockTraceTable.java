@@ -182,6 +182,11 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
+    public StringColumn cachedColumn(Object key, Supplier<StringColumn> compute) {
+        return rows.cachedColumn(key, compute);
+    }
+
+    @Override
     public AttributeColumn attribute(AttributeScope scope, String key) {
         if (scope == AttributeScope.LINK && schema.spanLinks >= 0) {
             return encodedLinkAttribute(key);

@@ -2,6 +2,7 @@ package io.tempo.core.block;
 
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Supplier;
 
 /**
  * Reads the leaf columns of some rows (traces) of one row group. It keeps only the {@link
@@ -153,6 +155,19 @@ public final class RowRange {
             use(leaf, data);
         }
         return data;
+    }
+
+    /** Returns a column that is computed from these rows, from the cache if a query reads them. */
+    StringColumn cachedColumn(Object key, Supplier<StringColumn> compute) {
+        if (!file.keepsSelections()) {
+            return compute.get();
+        }
+        return file.cached(
+                Kind.COMPUTED,
+                List.of(rowGroup, key, selected),
+                StringColumn.class,
+                compute::get,
+                column -> (long) Integer.BYTES * (column.ids().length + rows()) + column.strings().memoryBytes());
     }
 
     private Object keyOf(int leaf) {

@@ -37,6 +37,9 @@ public final class ColumnCache {
         START_TIMES("parquet-start-times"),
         TRACE_IDS("parquet-trace-ids"),
 
+        /** Columns such as {@code span:callTarget}, which each query of a page would compute again. */
+        COMPUTED("parquet-computed-columns"),
+
         /** Four bytes of each trace id of a row group. */
         TRACE_FINGERPRINTS("parquet-trace-fingerprints", 1),
 
@@ -202,7 +205,7 @@ public final class ColumnCache {
             Key key = new Key(file, kind, part);
             tiers.get(kind.tier).put(key, new Part(content, (int) weight));
             // A job may outlast its block, whose spans must not return after dropClosed.
-            if (kind.tier == SELECTION_TIER && isClosed(file)) {
+            if ((kind.tier == SELECTION_TIER || kind == Kind.COMPUTED) && isClosed(file)) {
                 tiers.get(kind.tier).invalidate(key);
             }
             // Dividing costs more than decoding a small selection, of which a query has thousands.

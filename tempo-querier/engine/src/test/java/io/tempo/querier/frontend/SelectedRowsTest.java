@@ -49,7 +49,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/** The cache of the columns and span facts of a few scattered rows. */
+/** The cache of the columns and span facts of a few scattered rows, and of computed columns. */
 final class SelectedRowsTest {
     private static final int TRACES = 2_000;
     private static final UUID BLOCK = new UUID(1, 1);
@@ -149,6 +149,24 @@ final class SelectedRowsTest {
     }
 
     @Test
+    void aColumnIsComputedOnceForEachKeyAndSetOfRows() {
+        TraceTable.StringColumn first = computed(block.table(0, Job.PLAIN), "a");
+
+        assertThat(computed(block.table(0, Job.PLAIN), "a")).isSameAs(first);
+        assertThat(computed(block.table(0, Job.PLAIN), "b")).isNotSameAs(first);
+        assertThat(computed(block.table(0, Job.PLAIN).select(CUSTOMER), "a")).isNotSameAs(first);
+        assertThat(computed(block.table(0, Job.PLAIN).part(1, TRACES), "a")).isNotSameAs(first);
+        assertThat(computed(block.table(0, ReadThrottle.OPEN), "a")).isNotSameAs(first);
+
+        store.retainCached((_, _) -> false);
+        assertThat(cache.bytes()).isZero();
+    }
+
+    private static TraceTable.StringColumn computed(TraceTable table, String key) {
+        return table.cachedColumn(key, () -> table.strings(StringField.SPAN_NAME));
+    }
+
+    @Test
     void scansAndCompactionsAddNothing() {
         scan(block, every(2, 0), Job.PLAIN);
         scan(block, CUSTOMER, ReadThrottle.OPEN);
@@ -182,6 +200,7 @@ final class SelectedRowsTest {
         assertThat(cache.bytes()).isZero();
 
         block.file().keep(ColumnCache.Kind.SELECTED_ROWS, "late", "secret", 10);
+        block.file().keep(ColumnCache.Kind.COMPUTED, "late", "secret", 10);
         assertThat(cache.bytes()).isZero();
     }
 

@@ -142,15 +142,17 @@ final class TableContext {
     private StringColumn compute(Column.Computed column) {
         return switch (column) {
             case TRACE_OUTCOME -> TraceOutcomes.of(table.stored());
-            case OPERATION -> OperationNamer.of(table).column();
             case SERVICE -> new ServiceNamer(table).column(spanCount(), span -> span);
-            case PARENT_SERVICE -> {
-                int[] callers = CallIntrinsics.sidecarsOf(table).callers();
-                yield new ServiceNamer(table).column(spanCount(), span -> callers[span]);
-            }
-            case CALL_TARGET -> calls().targets();
-            case CALL_OUTCOME -> calls().outcomes();
+            case OPERATION -> table.cachedColumn(column, () -> OperationNamer.of(table).column());
+            case PARENT_SERVICE -> table.cachedColumn(column, this::parentServices);
+            case CALL_TARGET -> table.cachedColumn(column, () -> calls().targets());
+            case CALL_OUTCOME -> table.cachedColumn(column, () -> calls().outcomes());
         };
+    }
+
+    private StringColumn parentServices() {
+        int[] callers = CallIntrinsics.sidecarsOf(table).callers();
+        return new ServiceNamer(table).column(spanCount(), span -> callers[span]);
     }
 
     private CallIntrinsics calls() {
