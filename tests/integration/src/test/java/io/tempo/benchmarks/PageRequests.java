@@ -245,7 +245,7 @@ record PageRequests(
             get(api, route, count.formatted(receives, "span:service"));
             String durations =
                     "{ %s } | quantile_over_time(duration, 0.9) by (span:service, kind) with"
-                        + " (join=false)";
+                            + " (join=false)";
             get(api, route, durations.formatted(entries));
         }
     }
