@@ -71,7 +71,10 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
     Map<RouteSeriesKey, Integer> buckets();
 
     /** Returns whether both concern the same error or delay in any route, or the same traffic. */
-    boolean hasSubjectOf(Anomaly other);
+    default boolean hasSubjectOf(Anomaly other) {
+        return getClass() == other.getClass()
+                && subject().ofAllRoutes().equals(other.subject().ofAllRoutes());
+    }
 
     default Set<RouteSeriesKey> keys() {
         return buckets().keySet();

@@ -35,12 +35,6 @@ record DelayAnomaly(
         return addedMillis;
     }
 
-    @Override
-    public boolean hasSubjectOf(Anomaly other) {
-        return other instanceof DelayAnomaly
-                && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
-    }
-
     boolean hasMoreCalls() {
         return subject.kind() == RouteSeriesKey.Kind.CALLS;
     }

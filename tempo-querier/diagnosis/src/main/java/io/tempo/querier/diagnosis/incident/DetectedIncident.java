@@ -301,12 +301,10 @@ record DetectedIncident(
     }
 
     private boolean hasEnded(Anomaly worst) {
-        RouteSeriesKey subject = worst.subject();
         TimeSeries requests =
-                switch (worst) {
-                    case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
-                    case SilenceAnomaly _ -> series.sum(worst.keys());
-                };
+                worst instanceof SilenceAnomaly
+                        ? series.sum(worst.keys())
+                        : series.requestsTo(worst.subject());
         return worst.isOver()
                 || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS;
     }

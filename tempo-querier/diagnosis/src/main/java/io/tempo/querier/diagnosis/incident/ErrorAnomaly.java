@@ -41,12 +41,6 @@ record ErrorAnomaly(
         return extraRequests;
     }
 
-    @Override
-    public boolean hasSubjectOf(Anomaly other) {
-        return other instanceof ErrorAnomaly
-                && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
-    }
-
     /** Returns this anomaly as one of its whole service. */
     ErrorAnomaly ofAllRoutes() {
         return new ErrorAnomaly(

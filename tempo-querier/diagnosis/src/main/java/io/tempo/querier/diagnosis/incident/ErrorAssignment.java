@@ -60,19 +60,13 @@ final class ErrorAssignment {
         claimed = claims.all();
     }
 
-    /** See {@link ErrorClaims#isConfirmed}. */
-    boolean isConfirmed(Anomaly anomaly) {
-        return claims.isConfirmed(anomaly);
+    ErrorClaims claims() {
+        return claims;
     }
 
     /** See {@link ErrorClaims#areUncertain}. */
     boolean isUncertain() {
         return claims.areUncertain(claimed, rated.rivals());
-    }
-
-    /** See {@link ErrorClaims#failuresInSeries}. */
-    double failuresInSeries(Anomaly anomaly) {
-        return claims.failuresInSeries(anomaly);
     }
 
     String queryOf(List<String> groupIds) {

@@ -118,7 +118,7 @@ final class ErrorDescriber {
         if (!isUnfiltered || groups.stream().anyMatch(ErrorReport.Group::estimated)) {
             return OptionalDouble.of(share.errorRate());
         }
-        double inFragments = assignment().failuresInSeries(measured);
+        double inFragments = assignment().claims().failuresInSeries(measured);
         double handled =
                 inFragments - (double) groups.stream().mapToLong(ErrorReport.Group::failed).sum();
         double failed = share.bad().calls() - handled / inFragments * share.bad().requests();
@@ -234,7 +234,7 @@ final class ErrorDescriber {
 
     /** Returns false for an anomaly of errors that whole traces do not have. */
     boolean isConfirmed(Anomaly anomaly) throws InterruptedException {
-        return !(anomaly instanceof ErrorAnomaly) || assignment().isConfirmed(anomaly);
+        return !(anomaly instanceof ErrorAnomaly) || assignment().claims().isConfirmed(anomaly);
     }
 
     private ErrorAssignment assignment() throws InterruptedException {

@@ -110,11 +110,10 @@ final class IncidentChart {
                     new Measure(
                             "Requests per minute" + of,
                             "perMinute",
-                            (from, to) ->
-                                    60
-                                            * own.between(from, to).requests()
-                                            / (double)
-                                                    Math.max(1, series.grid().seconds(from, to)));
+                            (from, to) -> {
+                                double seconds = Math.max(1, series.grid().seconds(from, to));
+                                return 60 * own.between(from, to).requests() / seconds;
+                            });
         };
     }
 }

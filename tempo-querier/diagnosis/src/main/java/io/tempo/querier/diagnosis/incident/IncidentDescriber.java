@@ -43,18 +43,16 @@ final class IncidentDescriber {
     private final ErrorDescriber errors;
 
     /**
-     * Creates a describer. {@code filteredTraces} must hold the queried traces in the time of the
-     * incident, and count their errors.
+     * Creates a describer. {@code traces} must hold the queried traces in the time of the incident,
+     * and count their errors.
      */
     IncidentDescriber(
-            RatedIncident rated,
-            FilteredTraces filteredTraces,
-            ErrorCountCache latest,
-            Set<Detail> details) {
+            RatedIncident rated, FilteredTraces traces, ErrorCountCache latest, Set<Detail> details)
+            throws InterruptedException {
         this.rated = rated;
         this.detected = rated.detected();
         this.fault = detected.fault();
-        this.filteredTraces = filteredTraces;
+        this.filteredTraces = latest.reuse(traces);
         this.details = details;
         wording = IncidentText.of(detected);
         errors = new ErrorDescriber(rated, filteredTraces, latest, wording);
@@ -93,10 +91,7 @@ final class IncidentDescriber {
                 found.measured() instanceof ErrorAnomaly measured
                         ? errors.estimatedRate(measured, isUnfiltered)
                         : OptionalDouble.empty();
-        IncidentText.Figure figure =
-                estimate.isPresent()
-                        ? wording.errorRate((ErrorAnomaly) found.measured(), estimate)
-                        : wording.figure(found.measured());
+        IncidentText.Figure figure = wording.figure(found.measured(), estimate);
         String environment = detected.series().environment().orElse("");
         String title = IncidentText.inEnvironment(environment, found.title());
         IncidentFindings.Spans spans = found.spans();
@@ -204,21 +199,12 @@ final class IncidentDescriber {
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())
                         .flatMap(one -> fault.worstOfEachSubject(one).stream())
-                        .filter(anomaly ->
-                                detected.kind() != Anomaly.Kind.BLACKOUT
-                                        && (anomaly.isHarmful()
-                                                || anomaly.kind() == Anomaly.Kind.SILENCE))
-                        .filter(anomaly ->
-                                anomaly.kind() != cause.kind()
-                                        || !anomaly.subject()
-                                                .service()
-                                                .equals(cause.subject().service()))
-                        .filter(anomaly -> !waitsToRetry(anomaly))
+                        .filter(one -> isConsequence(one, cause))
                         .toList();
         Set<CallGraph.Node> told =
-                new HashSet<>(List.of(detected.series().graph().suspectOf(cause.subject())));
+                new HashSet<>(List.of(wording.graph().suspectOf(cause.subject())));
         for (Anomaly anomaly : others) {
-            CallGraph.Node suspect = detected.series().graph().suspectOf(anomaly.subject());
+            CallGraph.Node suspect = wording.graph().suspectOf(anomaly.subject());
             if (lines.size() < MAX_CONSEQUENCES
                     && !told.contains(suspect)
                     && errors.isConfirmed(anomaly)) {
@@ -230,6 +216,14 @@ final class IncidentDescriber {
             }
         }
         return lines.stream().limit(MAX_CONSEQUENCES).toList();
+    }
+
+    private boolean isConsequence(Anomaly anomaly, Anomaly cause) {
+        boolean isOwn = anomaly.subject().service().equals(cause.subject().service());
+        return detected.kind() != Anomaly.Kind.BLACKOUT
+                && (anomaly.isHarmful() || anomaly.kind() == Anomaly.Kind.SILENCE)
+                && !(isOwn && anomaly.kind() == cause.kind())
+                && !waitsToRetry(anomaly);
     }
 
     /**

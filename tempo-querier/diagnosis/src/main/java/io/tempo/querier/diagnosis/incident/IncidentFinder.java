@@ -366,11 +366,7 @@ public final class IncidentFinder {
     private Optional<SeriesSet> uneventfulSample(StepGrid grid) throws InterruptedException {
         // A sample cannot show that the filter's traces never used a silent service. That also
         // matters for a silence before the range, which a baseline must avoid.
-        if (detections.stream()
-                .filter(this::isFiltered)
-                .flatMap(IncidentFinder::silencesOf)
-                .findAny()
-                .isPresent()) {
+        if (detections.stream().anyMatch(one -> isFiltered(one) && hasSilence(one))) {
             return Optional.empty();
         }
         ReadWindow all = filtered.selectedTraces().window();
@@ -419,7 +415,7 @@ public final class IncidentFinder {
 
     /** As the other {@code mayConcernFilter}, by a sample of the filter's traces before it. */
     private boolean mayConcernFilter(DetectedIncident detected) throws InterruptedException {
-        if (silencesOf(detected).findAny().isEmpty()) {
+        if (!hasSilence(detected)) {
             return true;
         }
         DiagnosisFilter before =
@@ -430,6 +426,10 @@ public final class IncidentFinder {
                 FilteredTraces.of(session, before, ReadBudget.SMALL_SAMPLE, before.seconds());
         return mayConcernFilter(
                 detected, reader.of(detected.series().grid(), sample.routes(stepSeconds)));
+    }
+
+    private static boolean hasSilence(DetectedIncident detected) {
+        return silencesOf(detected).findAny().isPresent();
     }
 
     private static Stream<Anomaly> silencesOf(DetectedIncident detected) {
@@ -544,18 +544,13 @@ public final class IncidentFinder {
         Comparison times =
                 one.isFailing() ? null : ComparedTimeRanges.of(one, detections, this::isTooLong);
         Optional<Incident> incident =
-                new IncidentDescriber(
-                                rated, latest.reuse(fewestTracesOf(one, limit)), latest, details)
+                new IncidentDescriber(rated, fewestTracesOf(one, limit), latest, details)
                         .incident(times, filter.isEverything());
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
-            return new IncidentDescriber(
-                            rated,
-                            latest.reuse(tracesOf(one, filter.everything(), limit)),
-                            latest,
-                            details)
-                    .incident(times, true);
+            FilteredTraces all = tracesOf(one, filter.everything(), limit);
+            return new IncidentDescriber(rated, all, latest, details).incident(times, true);
         }
         return incident;
     }
@@ -600,11 +595,8 @@ public final class IncidentFinder {
                 detected.isFailing() && detected.isOngoing()
                         ? Math.max(detected.start(), filter.startSeconds())
                         : detected.start();
-        DiagnosisFilter time =
-                traces.during(
-                        start,
-                        Math.max(
-                                start, detected.isOngoing() ? detected.end() : detected.end() - 1));
+        long end = detected.isOngoing() ? detected.end() : detected.end() - 1;
+        DiagnosisFilter time = traces.during(start, Math.max(start, end));
         // A filter makes counting slower, so the environment is tested only where it matters.
         boolean testsEnvironment =
                 (time.isEverything() || detected.cause() instanceof ErrorAnomaly)

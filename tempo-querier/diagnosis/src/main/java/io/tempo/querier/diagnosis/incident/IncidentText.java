@@ -12,7 +12,6 @@ import io.tempo.querier.facts.ReportNumbers;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +31,6 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
 
     private static final int MAX_MESSAGE = 80;
     private static final int MAX_NAME = 60;
-    private static final int NAMED_ROUTES = 2;
 
     private static final Pattern REFUSED =
             Pattern.compile("(?i)ECONNREFUSED|connection( to \\S+)? refused|actively refused");
@@ -271,35 +269,33 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
      */
     String harm(String outcome, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
         List<String> names =
-                new ArrayList<>(
-                        routes.stream()
-                                .map(route -> cut(route.operation(), MAX_NAME))
-                                .distinct()
-                                .toList());
-        if (names.size() > NAMED_ROUTES) {
-            names.subList(NAMED_ROUTES, names.size()).clear();
-            names.add("others");
-        }
-        String last = names.isEmpty() ? "" : names.removeLast();
-        String others = names.isEmpty() ? "" : String.join(", ", names) + " and ";
-        String where = last.isEmpty() ? "" : " in " + others + last;
-        return (isEstimate ? "about " : "")
-                + ReportNumbers.count(requests, "request")
-                + " "
-                + outcome
-                + where;
+                routes.stream()
+                        .map(one -> cut(one.operation(), MAX_NAME))
+                        .filter(name -> !name.isEmpty())
+                        .distinct()
+                        .toList();
+        String where =
+                names.size() > 2
+                        ? names.get(0) + ", " + names.get(1) + " and others"
+                        : String.join(" and ", names);
+        String count = (isEstimate ? "about " : "") + ReportNumbers.count(requests, "request");
+        return count + " " + outcome + (where.isEmpty() ? "" : " in " + where);
     }
 
     Figure figure(Anomaly anomaly) {
+        return figure(anomaly, OptionalDouble.empty());
+    }
+
+    /** Returns an anomaly's figure, with an estimate in place of an error rate if there is one. */
+    Figure figure(Anomaly anomaly, OptionalDouble estimate) {
         return switch (anomaly) {
-            case ErrorAnomaly errors -> errorRate(errors, OptionalDouble.empty());
+            case ErrorAnomaly errors -> errorRate(errors, estimate);
             case DelayAnomaly delay -> delay.hasMoreCalls() ? calls(delay) : duration(delay);
             case SilenceAnomaly silence -> requestRate(silence);
         };
     }
 
-    /** Returns the figure of errors, with an estimate in place of their rate if there is one. */
-    Figure errorRate(ErrorAnomaly errors, OptionalDouble estimate) {
+    private Figure errorRate(ErrorAnomaly errors, OptionalDouble estimate) {
         double inside = estimate.orElse(errors.inside().errorRate());
         String route = errors.subject().route();
         double before = errors.hasBaseline() ? errors.before().errorRate() : 0;
@@ -317,22 +313,15 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, StepGrid gr
     private static Figure calls(DelayAnomaly delay) {
         double before = delay.usual().meanCalls();
         double inside = delay.slow().meanCalls();
-        return new Figure(
-                before,
-                inside,
-                ReportNumbers.change(before, inside)
-                        + " calls a request, "
-                        + duration(delay).text()
-                        + " in these calls");
+        String calls = ReportNumbers.change(before, inside) + " calls a request, ";
+        return new Figure(before, inside, calls + duration(delay).text() + " in these calls");
     }
 
     private static Figure duration(DelayAnomaly delay) {
         double before = delay.usual().meanMillis();
         double inside = delay.slow().meanMillis();
-        return new Figure(
-                before,
-                inside,
-                ReportNumbers.duration(before) + " → " + ReportNumbers.duration(inside));
+        String text = ReportNumbers.duration(before) + " → " + ReportNumbers.duration(inside);
+        return new Figure(before, inside, text);
     }
 
     private static Figure requestRate(SilenceAnomaly silence) {

@@ -61,12 +61,8 @@ record RatedIncident(
     }
 
     private RatedIncident withRivalsAmong(List<DetectedIncident> others) {
-        return new RatedIncident(
-                detected,
-                rating,
-                first,
-                occurrences,
-                others.stream().filter(detected::competesWith).toList());
+        List<DetectedIncident> competing = others.stream().filter(detected::competesWith).toList();
+        return new RatedIncident(detected, rating, first, occurrences, competing);
     }
 
     /** Groups the occurrences of each fault that follow each other closely, in order of time. */
