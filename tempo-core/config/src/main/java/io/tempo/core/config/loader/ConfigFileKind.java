@@ -61,7 +61,10 @@ public enum ConfigFileKind {
                         && root.get("overrides") instanceof YamlNode.Mapping overrides
                         && overrides.entries().stream().anyMatch(ConfigFileKind::isTenant)
                         && overrides.get("defaults") == null;
-        return hasTenants ? TENANT_LIMITS : MAIN;
+        boolean hasProfiles =
+                root.get(LimitProfiles.KEY) != null
+                        && root.get("overrides") instanceof YamlNode.Mapping;
+        return hasTenants || hasProfiles ? TENANT_LIMITS : MAIN;
     }
 
     private static ConfigException refusal(YamlNode.Mapping root, String message) {

@@ -164,7 +164,12 @@ public final class ConfigMigration {
                 }
                 tenants.entries.put(tenant.key(), limits);
                 removeLocalBlocks(limits, path);
+                // The name of a profile is no limit, so the schema lacks it.
+                Object profile = limits.entries.remove(LimitProfiles.REFERENCE);
                 removeRetired(limits, Schema.LIMITS, path + ".", DEFAULTS + ".", true);
+                if (profile != null) {
+                    limits.entries.put(LimitProfiles.REFERENCE, profile);
+                }
             }
         }
         isOld = notes.size() > ignoredKeys;

@@ -15,7 +15,7 @@ import java.util.function.BiConsumer;
 final class LimitProfiles {
 
     static final String KEY = "profiles";
-    private static final String REFERENCE = "profile";
+    static final String REFERENCE = "profile";
 
     private final Map<String, YamlNode.Mapping> byName = new LinkedHashMap<>();
     private final List<ConfigProblem> problems;

@@ -133,6 +133,19 @@ final class ConfigMigrationTest {
     }
 
     @Test
+    void aFileWithProfilesHasTheLimitsOfTenants() {
+        String file =
+                "{profiles: {audit: {compaction: {block_retention: 90d}}}, overrides: {a: {profile:"
+                    + " audit}}}";
+
+        String migrated = ConfigMigration.migrate("old", file).yaml();
+
+        var limits =
+                TenantLimits.parse("new", migrated, TestConfigLoader.load(List.of())).byTenant();
+        assertThat(limits.get("a").compaction().blockRetention()).hasDays(90);
+    }
+
+    @Test
     void migratesTheLimitsOfTenants() {
         String old =
                 """
