@@ -29,8 +29,8 @@ const OPEN =
 const ENOUGH_WHOLE = 100;
 /** It also has one among this many open spans, which otherwise come from callers that send no spans. */
 const ENOUGH_OPEN = 1000;
-/** Neither holds if its spans are this long: the two of a request then end far apart, so every pair may be split. */
-const LONG = { quantile: 0.9, seconds: 5 };
+/** Every pair may be split, whatever these limits say, if this share of a service's spans is open, and as many are long. */
+const LONG = { share: 0.01, seconds: 10 };
 
 /** A span after the range can still decide whether one inside it is a request. */
 const MARGIN_SECONDS = 60;
@@ -90,7 +90,7 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
   const [entries, receives, durations] = await Promise.all([
     count(ENTRIES, FULL_SERVICE, 'kind', REQUEST_FAILED.field),
     count(RECEIVES, FULL_SERVICE),
-    measure(`quantile_over_time(duration, ${LONG.quantile})`, ENTRIES, FULL_SERVICE, 'kind'),
+    measure(`quantile_over_time(duration, ${1 - LONG.share})`, ENTRIES, FULL_SERVICE, 'kind'),
   ]);
   if (!suspects.some((suspect) => mayNest(suspect, entries, receives, durations))) {
     return 'unjoined';
@@ -105,16 +105,18 @@ async function countingFor(open: string, { start, end }: Range, signal: AbortSig
  * @param open the number of the service's open spans
  * @param entries the server and consumer spans of all services, by service, kind and `span:requestOutcome`
  * @param receives the `receive` spans of all services, by service
- * @param durations the quantile {@link LONG} of those server and consumer spans, by service and kind
+ * @param durations the duration that the share {@link LONG} of the server and consumer spans exceeds, by service and kind
  */
 function mayNest(open: Series, entries: Series[], receives: Series[], durations: Series[]): boolean {
   const isOwn = (one: Series) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE);
   const own = entries.filter(isOwn);
   const received = sum(receives.filter(isOwn));
+  const ownOf = (kind?: string) => sum(own.filter((one) => labelOf(one, 'kind') === kind));
+  const long = durations.filter((one) => isOwn(one) && Number(one.value) >= LONG.seconds);
   return (
     own.some((one) => !labelOf(one, REQUEST_FAILED.field)) ||
-    durations.some((one) => isOwn(one) && Number(one.value) >= LONG.seconds) ||
-    (received > 0 && received < sum(own.filter((one) => labelOf(one, 'kind') === 'consumer'))) ||
+    long.some((one) => sum([open]) >= LONG.share * ownOf(labelOf(one, 'kind'))) ||
+    (received > 0 && received < ownOf('consumer')) ||
     (sum(own) - 2 * sum([open]) < ENOUGH_WHOLE && sum([open]) < ENOUGH_OPEN)
   );
 }

@@ -1,2 +1,2 @@
-/** Loads a server's configuration, and has the commands of {@code tempo config}. */
+/** Loads a server's configuration, and implements {@code tempo config}. */
 package io.tempo.app.config;

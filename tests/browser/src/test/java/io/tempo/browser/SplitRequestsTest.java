@@ -125,6 +125,9 @@ class SplitRequestsTest {
     @EnumSource(names = {"SPAN_KIND_SERVER", "SPAN_KIND_CONSUMER"})
     void longRequestsCountOnceIfEveryOneIsSplit(Span.SpanKind kind, Browser browser)
             throws Exception {
+        for (int i = 0; i < 12_000; i++) {
+            shop.root("chat", "quick", start, 1).of(kind).finish();
+        }
         for (int i = 0; i < 1_200; i++) {
             if (kind == SPAN_KIND_SERVER) {
                 Shop.Made stream = shop.root("chat", "late", start, 60_000);
@@ -140,7 +143,22 @@ class SplitRequestsTest {
         send(Split.SEGMENTS);
 
         open(browser, "");
-        browser.see(".chart:nth-child(1)", "1,200 in all");
+        browser.see(".chart:nth-child(1)", "13,200 in all");
+    }
+
+    @Test
+    void longCallsAreNotJoinedIfFewAreSplit(Browser browser) throws Exception {
+        for (int i = 0; i < 200; i++) {
+            Shop.Made root = shop.root("web", i == 0 ? "late" : "GET /", start, 30_000);
+            root.call("chat", "POST /chat", 1, 20_000).of(SPAN_KIND_SERVER);
+            root.finish();
+        }
+        send(Split.SEGMENTS);
+
+        open(browser, "");
+
+        browser.see(".chart:nth-child(1)", "400 in all");
+        assertThat(joins(browser)).isFalse();
     }
 
     @Test

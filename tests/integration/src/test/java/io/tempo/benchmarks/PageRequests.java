@@ -244,7 +244,7 @@ record PageRequests(
             String receives = "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }";
             get(api, route, count.formatted(receives, "span:service"));
             String durations =
-                    "{ %s } | quantile_over_time(duration, 0.9) by (span:service, kind) with"
+                    "{ %s } | quantile_over_time(duration, 0.99) by (span:service, kind) with"
                             + " (join=false)";
             get(api, route, durations.formatted(entries));
         }

@@ -157,7 +157,7 @@ public final class RowRange {
         return data;
     }
 
-    /** Returns a column that is computed from these rows, from the cache if a query reads them. */
+    /** Returns a column that is computed from these rows. Only queries use the cache. */
     StringColumn cachedColumn(Object key, Supplier<StringColumn> compute) {
         if (!file.keepsSelections()) {
             return compute.get();

@@ -37,7 +37,7 @@ public final class ColumnCache {
         START_TIMES("parquet-start-times"),
         TRACE_IDS("parquet-trace-ids"),
 
-        /** Columns such as {@code span:callTarget}, which each query of a page would compute again. */
+        /** Columns such as {@code span:callTarget}, which each query of a UI page would compute again. */
         COMPUTED("parquet-computed-columns"),
 
         /** Four bytes of each trace id of a row group. */

@@ -147,7 +147,7 @@ public final class ParquetFile {
     }
 
     /**
-     * Whether {@link Kind#SELECTED_ROWS} should be kept: this is a query's view of a block, whose
+     * Whether {@link Kind#SELECTED_ROWS} and {@link Kind#COMPUTED} should be kept: this is a query's view of a block, whose
      * parts are dropped with it. Compaction and indexing read rows only once.
      */
     public boolean keepsSelections() {
