@@ -79,10 +79,11 @@ final class CatalogCacheTest {
 
         assertThat(aMinuteLater()).isEqualTo(FIRST);
         assertThat(aMinuteLater()).isEqualTo(FIRST);
+        Eventually.until("the read has begun", () -> reads.get() > 1);
+        assertThat(reads).hasValue(2);
 
         release.countDown();
         Eventually.until("it is replaced", () -> catalogs.get("shop", KEY, true).equals(SECOND));
-        assertThat(reads).hasValue(2);
     }
 
     @Test
