@@ -90,7 +90,8 @@
     <test.triesPercent>10</test.triesPercent>
     <tempo.example.skip>true</tempo.example.skip>
     <!-- "./build verify" tests three groups of modules side by side, and skips the other two in each run. The query tests are those
-         of tempo-querier; the server tests those of tests/integration, tests/browser and tempo-junit. -->
+         of tempo-querier, and also of tempo-backend and tempo-app, so that the groups end together. The server tests are those of
+         tests/integration, tests/browser and tempo-junit. -->
     <tempo.skipQueryTests>false</tempo.skipQueryTests>
     <tempo.skipServerTests>false</tempo.skipServerTests>
     <tempo.skipOtherTests>false</tempo.skipOtherTests>

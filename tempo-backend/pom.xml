@@ -8,6 +8,10 @@
   </parent>
   <artifactId>tempo-backend</artifactId>
 
+  <properties>
+    <skipTests>${tempo.skipQueryTests}</skipTests>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
