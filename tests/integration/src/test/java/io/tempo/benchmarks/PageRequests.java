@@ -243,10 +243,8 @@ record PageRequests(
                             "{ " + entries + " }", "span:service, kind, span:requestOutcome"));
             String receives = "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }";
             get(api, route, count.formatted(receives, "span:service"));
-            String durations =
-                    "{ %s } | quantile_over_time(duration, 0.99) by (span:service, kind) with"
-                            + " (join=false)";
-            get(api, route, durations.formatted(entries));
+            String longest = "quantile_over_time(duration, 0.99) by (span:service, kind)";
+            get(api, route, "{ " + entries + " } | " + longest + " with (join=false)");
         }
     }
 

@@ -136,7 +136,7 @@ final class ConfigMigrationTest {
     void aFileWithProfilesHasTheLimitsOfTenants() {
         String file =
                 "{profiles: {audit: {compaction: {block_retention: 90d}}}, overrides: {a: {profile:"
-                    + " audit}}}";
+                        + " audit}}}";
 
         String migrated = ConfigMigration.migrate("old", file).yaml();
 
