@@ -62,7 +62,8 @@ public enum ConfigFileKind {
                         && overrides.entries().stream().anyMatch(ConfigFileKind::isTenant)
                         && overrides.get("defaults") == null;
         boolean hasProfiles =
-                root.get(LimitProfiles.KEY) != null
+                root.entries().size() == 2
+                        && root.get(LimitProfiles.KEY) != null
                         && root.get("overrides") instanceof YamlNode.Mapping;
         return hasTenants || hasProfiles ? TENANT_LIMITS : MAIN;
     }

@@ -146,6 +146,14 @@ final class ConfigMigrationTest {
     }
 
     @Test
+    void profilesAreUnknownInAMainFile() {
+        String file = "{server: {}, profiles: {}, overrides: {defaults: {}}}";
+
+        assertThatThrownBy(() -> ConfigMigration.migrate("old", file))
+                .hasMessageContaining("profiles: unknown key");
+    }
+
+    @Test
     void migratesTheLimitsOfTenants() {
         String old =
                 """
