@@ -2,6 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.net.HostAndPort;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
@@ -10,6 +12,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.KafkaBroker;
 import io.tempo.core.testing.SharedBroker;
+import io.tempo.core.testing.TcpRelay;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -45,8 +48,10 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
     }
 
     /** The broker advertises the link's address to those that come through it. */
-    private FaultyLink link() throws Exception {
-        return new FaultyLink(broker.closedAddress(), broker.misadvertisedAddress());
+    private TcpRelay link() throws Exception {
+        return new TcpRelay(
+                HostAndPort.fromString(broker.closedAddress()).getPort(),
+                HostAndPort.fromString(broker.misadvertisedAddress()).getPort());
     }
 
     private Consumer<byte[], byte[]> member(String topic) throws Exception {
@@ -99,7 +104,7 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
 
     @Test
     void fetchThatOutlastsTheRequestTimeoutFinishes() throws Exception {
-        try (FaultyLink link = link();
+        try (TcpRelay link = link();
                 Consumer<byte[], byte[]> consumer = member("slow-link")) {
             link.limit(50_000);
             writeAndRead("slow-link", 10, consumer);
@@ -111,7 +116,7 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
 
     @Test
     void deadConnectionsAreReplacedWithinTheSession() throws Exception {
-        try (FaultyLink link = link();
+        try (TcpRelay link = link();
                 Consumer<byte[], byte[]> consumer = member("dead-link")) {
             writeAndRead("dead-link", 10, consumer);
             link.forgetConnections();
