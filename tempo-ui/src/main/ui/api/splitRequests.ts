@@ -1,14 +1,14 @@
 // A request with two server spans counts twice if these are in different fragments of its trace. Joining split traces
-// is slow and few services have such requests, so the page first asks the rollups whether it is needed.
+// is slow and few services have such requests, so the page first finds out whether it is needed.
 
-import { conditionText, filterOf, FULL_SERVICE, OPERATION } from '../query/conditions';
+import { conditionText, filterOf, FULL_SERVICE } from '../query/conditions';
 import { REQUEST_FAILED, REQUESTS } from '../query/spanFilters';
 import { shared } from '../state/cache';
 import { countsExactly } from '../state/estimates';
 import type { Range } from '../state/range';
 import { reportEstimate, reportNote } from '../state/work';
 import { MAX_TRACES } from './diagnosis';
-import { labelOf, valuesOf as storedValuesOf, type MetricsAnswer, type Series } from './metrics';
+import { instantOf, labelOf, valuesOf as storedValuesOf, type MetricsAnswer, type Series } from './metrics';
 import { SERVICE } from './releases';
 import { measurable } from './server';
 import { isBusy } from './settled';
@@ -16,24 +16,14 @@ import * as traffic from './traffic';
 
 /** Matches only among the hints at the end of a query, since a filter may have the same text in quotes. */
 const UNJOINED_HINT = /join=false(?=[\w=, ]*\)$)/;
-const ENTRIES = '(kind = server || kind = consumer)';
-/** The consumer spans that may only receive messages for others. Rollups have the names of spans, but no attributes. */
-const RECEIVES = `kind = consumer && ${OPERATION} =~ "(?i).*(receive|poll).*"`;
 
 /** The spans that may belong to a request in another fragment. Rollups have a view with exactly these conditions. */
 const OPEN =
-  `${ENTRIES} && nestedSetParent >= 0 && ` +
+  '(kind = server || kind = consumer) && nestedSetParent >= 0 && ' +
   `(span:parentService = "" || (kind = server && ${REQUESTS} && span:parentService = span:service))`;
 
-/** A service that nests its spans has some pair in one fragment if this many of its requests are not split. */
-const ENOUGH_WHOLE = 100;
-/** It also has one among this many open spans, which otherwise come from callers that send no spans. */
-const ENOUGH_OPEN = 1000;
-/** Every pair may be split, whatever these limits say, if this share of a service's spans is open, and as many are long. */
-const LONG = { share: 0.01, seconds: 10 };
-
-/** A span after the range can still decide whether one inside it is a request. */
-const MARGIN_SECONDS = 60;
+/** A span this long after the range is still joined, and can decide whether one inside the range is a request. */
+const MARGIN_SECONDS = 3600;
 /** The queries of a page are sent within this time, and share one probe. */
 const KEPT_MILLIS = 2000;
 
@@ -73,54 +63,38 @@ async function countingOnce<T>(
   return counting === 'joined' ? ask(query.replace(UNJOINED_HINT, 'join=true')) : plain;
 }
 
-async function countingFor(open: string, { start, end }: Range, signal: AbortSignal): Promise<Counting> {
+async function countingFor(open: string, range: Range, signal: AbortSignal): Promise<Counting> {
   const mayJoin = countsExactly() || !(await isBusy());
-  const isAtLimit = (await measurable({ start, end: end + MARGIN_SECONDS })).only !== undefined;
-  const range = { start, end: mayJoin && !isAtLimit ? end + MARGIN_SECONDS : end };
-  const measure = (metric: string, spans: string, ...by: string[]) =>
-    storedValuesOf(`{ ${spans} } | ${metric} by (${by.join(', ')}) with (join=false)`, range, signal);
-  const count = (spans: string, ...by: string[]) => measure('count_over_time()', spans, ...by);
-  const suspects = await count(open, FULL_SERVICE);
+  const wider = { start: range.start, end: range.end + MARGIN_SECONDS };
+  const isAtLimit = (await measurable(wider)).only !== undefined;
+  const ofOpen = `{ ${open} } | count_over_time() by (${FULL_SERVICE}) with (join=false)`;
+  const suspects = (await storedValuesOf(ofOpen, mayJoin && !isAtLimit ? wider : range, signal)).map(serviceOf);
   if (suspects.length === 0) {
     return 'unjoined';
   }
   if (countsExactly()) {
     return 'joined';
   }
-  const [entries, receives, durations] = await Promise.all([
-    count(ENTRIES, FULL_SERVICE, 'kind', REQUEST_FAILED.field),
-    count(RECEIVES, FULL_SERVICE),
-    measure(`quantile_over_time(duration, ${1 - LONG.share})`, ENTRIES, FULL_SERVICE, 'kind'),
-  ]);
-  if (!suspects.some((suspect) => mayNest(suspect, entries, receives, durations))) {
-    return 'unjoined';
+  if (!mayJoin) {
+    return 'estimated';
   }
-  return mayJoin && sum(entries) <= MAX_TRACES ? 'joined' : 'estimated';
+  // Most open spans are calls from other services. One joined count shows that, and spares the page's other joins.
+  const ofRequests = `{ ${REQUESTS} } | count_over_time() by (${FULL_SERVICE}, ${REQUEST_FAILED.field})`;
+  const unjoined = await storedValuesOf(`${ofRequests} with (join=false)`, range, signal);
+  if (unjoined.reduce((total, { value = 0 }) => total + Number(value), 0) > MAX_TRACES) {
+    return 'estimated';
+  }
+  const joined = await instantOf(`${ofRequests} with (join=true, extrapolate=false)`, range, signal);
+  const ofSuspects = (all: Series[]) =>
+    all
+      .filter((one) => suspects.includes(serviceOf(one)))
+      .map(({ labels, value }) => JSON.stringify([labels, value]))
+      .sort()
+      .join();
+  const isSame = joined.status !== 'PARTIAL' && ofSuspects(joined.series ?? []) === ofSuspects(unjoined);
+  return isSame ? 'unjoined' : 'joined';
 }
 
-/**
- * Whether a service is seen to have several spans for a request, or its fragments cannot rule that out: it has too few
- * requests, long ones, or `receive` spans and other consumer spans, whose jobs may wait in a queue.
- *
- * @param open the number of the service's open spans
- * @param entries the server and consumer spans of all services, by service, kind and `span:requestOutcome`
- * @param receives the `receive` spans of all services, by service
- * @param durations the duration that the share {@link LONG} of the server and consumer spans exceeds, by service and kind
- */
-function mayNest(open: Series, entries: Series[], receives: Series[], durations: Series[]): boolean {
-  const isOwn = (one: Series) => labelOf(one, FULL_SERVICE) === labelOf(open, FULL_SERVICE);
-  const own = entries.filter(isOwn);
-  const received = sum(receives.filter(isOwn));
-  const ownOf = (kind?: string) => sum(own.filter((one) => labelOf(one, 'kind') === kind));
-  const long = durations.filter((one) => isOwn(one) && Number(one.value) >= LONG.seconds);
-  return (
-    own.some((one) => !labelOf(one, REQUEST_FAILED.field)) ||
-    long.some((one) => sum([open]) >= LONG.share * ownOf(labelOf(one, 'kind'))) ||
-    (received > 0 && received < ownOf('consumer')) ||
-    (sum(own) - 2 * sum([open]) < ENOUGH_WHOLE && sum([open]) < ENOUGH_OPEN)
-  );
-}
-
-function sum(series: Series[]): number {
-  return series.reduce((total, { value = 0 }) => total + Number(value), 0);
+function serviceOf(series: Series): string | undefined {
+  return labelOf(series, FULL_SERVICE);
 }

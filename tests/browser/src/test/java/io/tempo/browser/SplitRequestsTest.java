@@ -90,8 +90,8 @@ class SplitRequestsTest {
     @Test
     void callsBetweenServicesAreNotJoined(Browser browser) throws Exception {
         for (int i = 0; i < 200; i++) {
-            Shop.Made root = shop.root("web", i < 20 ? "late" : "GET /", start, 10);
-            root.call("cart", "GET /cart", 1, 5).of(SPAN_KIND_SERVER);
+            Shop.Made root = shop.root("web", i < 20 ? "late" : "GET /", start, 30_000);
+            root.call("cart", "GET /cart", 1, 20_000).of(SPAN_KIND_SERVER);
             root.finish();
         }
         send(Split.BLOCKS);
@@ -103,62 +103,37 @@ class SplitRequestsTest {
         assertThat(browser.count(".note, .working a")).isZero();
     }
 
-    @Test
-    void longJobsCountOnceAmongManyWholeRequests(Browser browser) throws Exception {
-        for (int i = 0; i < 200; i++) {
-            shop.root("worker", "GET /status", start, 1).finish();
-        }
-        for (int i = 0; i < 10; i++) {
-            Shop.Made receive =
-                    shop.root("worker", "jobs receive", start, 1).of(SPAN_KIND_CONSUMER);
-            receive.with(Shop.text("messaging.operation", "receive"));
-            receive.call("worker", "late", 2, 5).of(SPAN_KIND_CONSUMER);
-            receive.finish();
-        }
-        send(Split.SEGMENTS);
-
-        open(browser, "");
-        browser.see(".chart:nth-child(1)", "210 in all");
-    }
-
+    /** No fragment has both spans of a request, and nothing else tells that the service nests. */
     @ParameterizedTest
     @EnumSource(names = {"SPAN_KIND_SERVER", "SPAN_KIND_CONSUMER"})
-    void longRequestsCountOnceIfEveryOneIsSplit(Span.SpanKind kind, Browser browser)
+    void rareRequestsCountOnceIfEveryOneIsSplit(Span.SpanKind kind, Browser browser)
             throws Exception {
-        for (int i = 0; i < 12_000; i++) {
+        for (int i = 0; i < 1_000; i++) {
             shop.root("chat", "quick", start, 1).of(kind).finish();
         }
-        for (int i = 0; i < 1_200; i++) {
-            if (kind == SPAN_KIND_SERVER) {
-                Shop.Made stream = shop.root("chat", "late", start, 60_000);
-                stream.call("chat", "handler", 1, 5).of(kind);
-                stream.finish();
-            } else {
-                Shop.Made receive = shop.root("chat", "jobs", start, 1).of(kind);
-                receive.with(Shop.text("messaging.operation", "receive"));
-                receive.call("chat", "late", 2, 60_000).of(kind);
-                receive.finish();
-            }
+        for (int i = 0; i < 3; i++) {
+            Shop.Made outer = shop.root("chat", "jobs", start, 10).of(kind);
+            outer.with(Shop.text("messaging.operation", "receive"));
+            outer.call("chat", "late", 2, 5).of(kind);
+            outer.finish();
         }
         send(Split.SEGMENTS);
 
         open(browser, "");
-        browser.see(".chart:nth-child(1)", "13,200 in all");
+        browser.see(".chart:nth-child(1)", "1,003 in all");
     }
 
     @Test
-    void longCallsAreNotJoinedIfFewAreSplit(Browser browser) throws Exception {
-        for (int i = 0; i < 200; i++) {
-            Shop.Made root = shop.root("web", i == 0 ? "late" : "GET /", start, 30_000);
-            root.call("chat", "POST /chat", 1, 20_000).of(SPAN_KIND_SERVER);
-            root.finish();
-        }
+    void aJobThatWaitsBeyondTheRangeIsNoRequestInIt(Browser browser) throws Exception {
+        shop.root("mails", "GET /status", start, 1).finish();
+        Shop.Made receive = shop.root("mails", "jobs", start, 1).of(SPAN_KIND_CONSUMER);
+        receive.with(Shop.text("messaging.operation", "receive"));
+        receive.call("mails", "late", 200_000, 5).of(SPAN_KIND_CONSUMER);
+        receive.finish();
         send(Split.SEGMENTS);
 
         open(browser, "");
-
-        browser.see(".chart:nth-child(1)", "400 in all");
-        assertThat(joins(browser)).isFalse();
+        browser.see(".chart:nth-child(1)", "1 in all");
     }
 
     @Test
@@ -280,9 +255,11 @@ class SplitRequestsTest {
                                 .formatted(second - 30, second + 30, parameters)));
     }
 
+    /** Whether the charts' queries join, and not only the count that decides it. */
     private static boolean joins(Browser browser) {
         browser.awaitIdle();
         return browser.requests().stream()
-                .anyMatch(address -> URLDecoder.decode(address, UTF_8).contains("join=true"));
+                .map(address -> URLDecoder.decode(address, UTF_8))
+                .anyMatch(address -> address.contains("rate()") && address.contains("join=true"));
     }
 }

@@ -220,32 +220,20 @@ record PageRequests(
         }
     }
 
-    /** As the web UI's {@code splitRequests.ts}. No service of this traffic nests its spans. */
+    /** As the web UI's {@code splitRequests.ts} on a busy server. */
     private void lookForSplitRequests(Api api) {
-        String entries = "(kind = server || kind = consumer)";
         String open =
-                entries
-                        + " && nestedSetParent >= 0 && (span:parentService = \"\" || (kind = server"
-                        + " && span:requestOutcome != \"\" && span:parentService = span:service))";
+                "(kind = server || kind = consumer) && nestedSetParent >= 0 && (span:parentService"
+                        + " = \"\" || (kind = server && span:requestOutcome != \"\" &&"
+                        + " span:parentService = span:service))";
         String spans =
                 "{ "
                         + open
                         + (filter == MarketplaceFilter.NONE
                                 ? " }"
                                 : filter.query.replace("{", " &&"));
-        String count = "%s | count_over_time() by (%s) with (join=false)";
-        String route = "/api/metrics/query?";
-        if (!get(api, route, count.formatted(spans, "span:service")).path("series").isEmpty()) {
-            get(
-                    api,
-                    route,
-                    count.formatted(
-                            "{ " + entries + " }", "span:service, kind, span:requestOutcome"));
-            String receives = "{ kind = consumer && span:operation =~ \"(?i).*(receive|poll).*\" }";
-            get(api, route, count.formatted(receives, "span:service"));
-            String longest = "quantile_over_time(duration, 0.99) by (span:service, kind)";
-            get(api, route, "{ " + entries + " } | " + longest + " with (join=false)");
-        }
+        String count = spans + " | count_over_time() by (span:service) with (join=false)";
+        get(api, "/api/metrics/query?", count);
     }
 
     private String spans() {
