@@ -1,5 +1,7 @@
 package io.tempo.core.names;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -13,7 +15,6 @@ import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Finds the operation that a request names in its body, behind one route for all: the topmost span
@@ -36,13 +37,14 @@ public final class RequestBodyOperations {
 
     /** Reads the operations of a table. The result is immutable. */
     public RequestBodyOperations(TraceTable table) {
+        // Most tables have the RPC system of gRPC, so its dictionary is asked, not its column.
+        byte[] jsonRpc = SemanticConventions.JSON_RPC_SYSTEM.getBytes(UTF_8);
         boolean hasAny =
-                Stream.of(
-                                List.of(SemanticConventions.GRAPHQL_TYPE),
-                                SemanticConventions.JSON_RPC,
-                                SemanticConventions.RPC_SYSTEM)
-                        .flatMap(List::stream)
-                        .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null);
+                table.attribute(AttributeScope.SPAN, SemanticConventions.GRAPHQL_TYPE) != null
+                        || SemanticConventions.JSON_RPC.stream()
+                                .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null)
+                        || SemanticConventions.RPC_SYSTEM.stream()
+                                .anyMatch(key -> table.mayContain(AttributeScope.SPAN, key, jsonRpc));
         operations = hasAny ? find(table) : null;
     }
 
