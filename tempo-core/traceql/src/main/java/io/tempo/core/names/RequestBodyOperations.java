@@ -44,7 +44,8 @@ public final class RequestBodyOperations {
                         || SemanticConventions.JSON_RPC.stream()
                                 .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null)
                         || SemanticConventions.RPC_SYSTEM.stream()
-                                .anyMatch(key -> table.mayContain(AttributeScope.SPAN, key, jsonRpc));
+                                .anyMatch(
+                                        key -> table.mayContain(AttributeScope.SPAN, key, jsonRpc));
         operations = hasAny ? find(table) : null;
     }
 

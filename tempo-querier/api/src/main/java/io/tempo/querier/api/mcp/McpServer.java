@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.config.schema.SpellingSuggestions;
 import io.tempo.core.json.JsonBody;
 import io.tempo.core.server.BuildInfo;
 
@@ -251,8 +252,11 @@ public final class McpServer<C> {
         String name = params.path("name").asText();
         Tool<C> tool = tools.get(name);
         if (tool == null) {
-            throw RpcException.invalidParams(
-                    "there is no tool " + quoted(name) + ": expected one of " + tools.keySet());
+            String advice =
+                    SpellingSuggestions.nearest(name, tools.keySet())
+                            .map(near -> "did you mean " + near + "?")
+                            .orElse("expected one of " + tools.keySet());
+            throw RpcException.invalidParams("there is no tool " + quoted(name) + ": " + advice);
         }
         try {
             return content(tool.action().run(arguments(tool, params.path("arguments")), caller));

@@ -106,6 +106,12 @@ class McpServerTest {
     }
 
     @Test
+    void aMisspelledToolIsRefusedWithTheNearestOne() throws Exception {
+        assertThat(call("tools/call", "{\"name\":\"great\"}").at("/error/message").asText())
+                .isEqualTo("there is no tool \"great\": did you mean greet?");
+    }
+
+    @Test
     void anUnknownArgumentIsRefusedWithTheKnownOnes() throws Exception {
         JsonNode answer = call("tools/call", "{\"name\":\"greet\",\"arguments\":{\"whom\":\"x\"}}");
         assertThat(answer.at("/result/isError").asBoolean()).isTrue();
