@@ -10,7 +10,7 @@ permissions:
 
 env:
   # The last release; see RELEASING.md. Without quotes, a commit such as 17e22704 is a number.
-  PREVIOUS: '025a7fb4'
+  PREVIOUS: 'c0429a57'
 
 jobs:
   from-last-release:
