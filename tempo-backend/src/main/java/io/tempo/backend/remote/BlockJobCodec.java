@@ -176,19 +176,33 @@ final class BlockJobCodec {
 
     private static ExpiredTraces decode(io.tempo.core.tempopb.ExpiredTraces message)
             throws IOException {
+        ExpiredTraces traces =
+                new ExpiredTraces(
+                        message.getRulesList().stream()
+                                .map(rule -> new ExpiredTraces.Rule(rule.getQuery(), rule.getExpired()))
+                                .toList(),
+                        message.getOthers());
         // An older scheduler has started no deletion delay for rules whose meaning has changed.
-        int revision = Math.max(message.getQueryRevision(), QuerySemanticsRevision.OF_0_13);
-        if (message.getRulesList().stream()
-                .anyMatch(rule -> ExpiredTraces.hasChangedSince(revision, rule.getQuery()))) {
+        requireSameMeaning(traces, message.getQueryRevision(), "backend-scheduler");
+        return traces;
+    }
+
+    /**
+     * Checks that the other end of a call would drop the same traces.
+     *
+     * @param revision its revision of TraceQL; 0 if it has sent none
+     * @throws IOException if it is too old for that
+     */
+    static void requireSameMeaning(ExpiredTraces traces, int revision, String component)
+            throws IOException {
+        int known = Math.max(revision, QuerySemanticsRevision.OF_0_13);
+        if (traces.rules().stream()
+                .anyMatch(rule -> ExpiredTraces.hasChangedSince(known, rule.query()))) {
             throw new IOException(
-                    "a rule of trace_retention matches other traces here than in the"
-                            + " backend-scheduler's version; upgrade the backend-scheduler");
+                    "a rule of trace_retention matches other traces in the backend-scheduler's"
+                            + " version than in the backend-worker's; upgrade the "
+                            + component);
         }
-        return new ExpiredTraces(
-                message.getRulesList().stream()
-                        .map(rule -> new ExpiredTraces.Rule(rule.getQuery(), rule.getExpired()))
-                        .toList(),
-                message.getOthers());
     }
 
     /**

@@ -17,6 +17,7 @@ import io.tempo.core.tempopb.NeighboursRequest;
 import io.tempo.core.tempopb.NextJobRequest;
 import io.tempo.core.tempopb.NextJobResponse;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
+import io.tempo.core.traceql.engine.QuerySemanticsRevision;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -101,6 +102,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                         .setWorkerId(worker)
                         .setProtocol(BlockJobCodec.PROTOCOL)
                         .setIndex(index)
+                        .setQueryRevision(QuerySemanticsRevision.REVISION)
                         .build();
         Optional<NextJobResponse> job =
                 call(scheduler -> {

@@ -9,6 +9,8 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.StandbyException;
 import io.tempo.core.block.BlockMeta;
@@ -98,12 +100,27 @@ public final class SchedulerServer {
                             request.getIndex()
                                     ? jobs.nextIndexJob(request.getWorkerId())
                                     : jobs.next(request.getWorkerId());
+                    if (job.isPresent()) {
+                        giveBackIfMisunderstood(job.get(), request.getQueryRevision());
+                    }
                     return job.map(BlockJobCodec::encode)
                             .orElseThrow(() ->
                                     Status.NOT_FOUND
                                             .withDescription("no jobs found")
                                             .asRuntimeException());
                 });
+    }
+
+    /** An older worker would drop traces that the rules now keep, or find none and end the work. */
+    private void giveBackIfMisunderstood(BlockJob job, int workerRevision) throws IOException {
+        if (job.operation() instanceof BlockJob.Drop(ExpiredTraces traces, _)) {
+            try {
+                BlockJobCodec.requireSameMeaning(traces, workerRevision, "backend-worker");
+            } catch (IOException tooOld) {
+                jobs.report(job.id(), new BlockJobResult.Returned());
+                throw tooOld;
+            }
+        }
     }
 
     private void updateJob(

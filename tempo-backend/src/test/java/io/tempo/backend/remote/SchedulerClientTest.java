@@ -189,6 +189,33 @@ class SchedulerClientTest {
                 .hasMessageContaining("not with Tempo's");
     }
 
+    @Test
+    void anOlderWorkerGetsNoRuleWhoseMeaningHasChanged() throws IOException {
+        BackendSchedulerBlockingStub older =
+                GrpcClients.newClient(
+                        "http://localhost:" + server.activeLocalPort(),
+                        BackendSchedulerBlockingStub.class);
+        NextJobRequest request =
+                NextJobRequest.newBuilder()
+                        .setWorkerId("worker-1")
+                        .setProtocol(BlockJobCodec.PROTOCOL)
+                        .build();
+
+        jobs.next = Optional.of(dropping("{ status = error }"));
+        assertThat(older.next(request).getRewrite().hasExpired()).isTrue();
+
+        jobs.next = Optional.of(dropping("{ span.vip || status = error }"));
+        assertThatThrownBy(() -> older.next(request))
+                .hasMessageContaining("upgrade the backend-worker");
+        assertThat(client.next("worker-1")).isPresent();
+        assertThat(jobs.results).containsExactly(new BlockJobResult.Returned());
+    }
+
+    private static BlockJob dropping(String query) {
+        ExpiredTraces.Rule rule = new ExpiredTraces.Rule(query, true);
+        return job(new BlockJob.Drop(new ExpiredTraces(List.of(rule), false), List.of()));
+    }
+
     private static BlockJob job(BlockJob.Operation operation) {
         return new BlockJob(
                 UUID.randomUUID(),
