@@ -220,7 +220,7 @@ record PageRequests(
         }
     }
 
-    /** As the web UI's {@code splitRequests.ts} on a busy server. */
+    /** As the web UI's {@code splitRequests.ts}. No service of this traffic nests its spans. */
     private void lookForSplitRequests(Api api) {
         String open =
                 "(kind = server || kind = consumer) && nestedSetParent >= 0 && (span:parentService"
@@ -232,8 +232,22 @@ record PageRequests(
                         + (filter == MarketplaceFilter.NONE
                                 ? " }"
                                 : filter.query.replace("{", " &&"));
+        String route = "/api/metrics/query?";
         String count = spans + " | count_over_time() by (span:service) with (join=false)";
-        get(api, "/api/metrics/query?", count);
+        if (get(api, route, count).path("series").isEmpty()) {
+            return;
+        }
+        String requests =
+                "{ " + ENTRY_SPANS + " } | count_over_time() by (span:service, span:requestOutcome)";
+        double all =
+                get(api, route, requests + " with (join=false)")
+                        .path("series")
+                        .valueStream()
+                        .mapToDouble(series -> series.path("value").asDouble())
+                        .sum();
+        if (all <= maxTraces) {
+            get(api, route, requests + " with (join=true)");
+        }
     }
 
     private String spans() {
