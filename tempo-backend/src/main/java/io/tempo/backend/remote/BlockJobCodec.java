@@ -179,7 +179,8 @@ final class BlockJobCodec {
         ExpiredTraces traces =
                 new ExpiredTraces(
                         message.getRulesList().stream()
-                                .map(rule -> new ExpiredTraces.Rule(rule.getQuery(), rule.getExpired()))
+                                .map(rule ->
+                                        new ExpiredTraces.Rule(rule.getQuery(), rule.getExpired()))
                                 .toList(),
                         message.getOthers());
         // An older scheduler has started no deletion delay for rules whose meaning has changed.

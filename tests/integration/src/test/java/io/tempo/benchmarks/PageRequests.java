@@ -238,7 +238,9 @@ record PageRequests(
             return;
         }
         String requests =
-                "{ " + ENTRY_SPANS + " } | count_over_time() by (span:service, span:requestOutcome)";
+                "{ "
+                        + ENTRY_SPANS
+                        + " } | count_over_time() by (span:service, span:requestOutcome)";
         double all =
                 get(api, route, requests + " with (join=false)")
                         .path("series")
