@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Multimap;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.testing.Eventually;
+import io.tempo.integration.PinnedTraces;
 import io.tempo.integration.RootSpans;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -25,7 +27,8 @@ import java.util.function.Consumer;
 
 /**
  * Redactions that are submitted just before a process is replaced. Each removes the traces of one
- * account, of which half were sent at the start and half just now. For one thread.
+ * account, of which half were sent at the start and half just now. One of the old ones is pinned.
+ * For one thread.
  */
 final class OpenRedactions {
 
@@ -44,12 +47,19 @@ final class OpenRedactions {
     private final Multimap<Integer, String> traceIds = ArrayListMultimap.create();
 
     /** Sends the old traces for so many redactions. */
-    OpenRedactions(int redactions, TempoClient frontend, Consumer<byte[]> sender) {
+    OpenRedactions(int redactions, TempoClient frontend, Consumer<byte[]> sender)
+            throws IOException, InterruptedException {
         this.frontend = frontend;
         this.sender = sender;
         this.keptAccount = redactions;
         for (int account = 0; account <= keptAccount; account++) {
             send(account, 120);
+        }
+        for (String id : traceIds.values()) {
+            Eventually.until(
+                    "the trace has arrived",
+                    () -> frontend.get("/api/traces/" + id).statusCode() == 200);
+            assertThat(PinnedTraces.pin(frontend, id, "").statusCode()).isEqualTo(200);
         }
     }
 
@@ -115,6 +125,8 @@ final class OpenRedactions {
         for (int account = ids.size(); account <= keptAccount; account++) {
             assertThat(count(account)).as(query(account)).isEqualTo(TRACES);
             checkLookups(account, 200);
+            String pinned = Iterables.getOnlyElement(traceIds.get(account));
+            assertThat(frontend.json("/api/pins/" + pinned).path("pins")).hasSize(1);
         }
         return states;
     }

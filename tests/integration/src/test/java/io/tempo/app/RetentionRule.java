@@ -8,7 +8,9 @@ import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Traces;
+import io.tempo.integration.PinnedTraces;
 import io.tempo.integration.RootSpans;
 import io.tempo.integration.TempoClient;
 
@@ -26,18 +28,20 @@ import java.util.function.Consumer;
  */
 final class RetentionRule {
 
-    /** The tenant's {@code compaction} overrides. */
+    /** An item of {@code trace_retention}. */
     static final String YAML =
-            "{trace_retention: [{query: '{ name = \"charge\" } | sum(span.amount) > 100',"
-                    + " retention: 1m}]}";
+            "{query: '{ name = \"charge\" } | sum(span.amount) > 100', retention: 1m}";
 
-    private static final Set<Payment> KEPT = EnumSet.of(Payment.SMALL_INTS, Payment.SMALL_MIXED);
+    private static final Set<Payment> KEPT =
+            EnumSet.of(Payment.SMALL_INTS, Payment.SMALL_MIXED, Payment.PINNED);
 
     /** A trace with a span for each amount. */
     private enum Payment {
         SMALL_INTS(50, 50),
         SMALL_MIXED(50, 49.5),
         LARGE_INTS(60, 60),
+        /** It leaves its block together with {@link #LARGE_INTS}. */
+        PINNED(70, 70),
         /** Up to 0.11, the rule did not match this one. */
         LARGE_MIXED(60, 60.5);
 
@@ -90,9 +94,11 @@ final class RetentionRule {
                 : AnyValue.newBuilder().setIntValue(amount.longValue());
     }
 
-    /** Returns whether all traces are found, as they are until the rule is first applied. */
-    boolean haveArrived() throws IOException, InterruptedException {
-        return missing().isEmpty();
+    /** Waits until all traces are found, as they are until the rule is first applied. */
+    void pinAfterArrival() throws IOException, InterruptedException {
+        Eventually.until("the rule's traces have arrived", () -> missing().isEmpty());
+        assertThat(PinnedTraces.pin(frontend, Payment.PINNED.traceId(), "").statusCode())
+                .isEqualTo(200);
     }
 
     /** Checks that no other trace is lost, and that no expired one is back; returns their names. */

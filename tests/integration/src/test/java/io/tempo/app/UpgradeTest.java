@@ -36,6 +36,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,8 +53,9 @@ import java.util.stream.Stream;
 
 /**
  * Replaces the processes of the previous release one at a time, over a bucket and while 1,000 spans
- * a second arrive, an alert fires, redactions are in progress, and a retention rule drops traces.
- * With {@code -Dupgrade.back=true} it then goes back. A step of {@code RELEASING.md}.
+ * a second arrive, an alert fires, traces are pinned, redactions are in progress, and retention
+ * rules drop traces. The tenant has its own entry in the overrides, which inherits the rules. With
+ * {@code -Dupgrade.back=true} it then goes back. A step of {@code RELEASING.md}.
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
 @Timeout(3600)
@@ -62,9 +64,19 @@ final class UpgradeTest {
     private static final int PAUSE_MILLIS = 90;
     private static final int CONNECTIONS = 16;
 
+    private static final Duration DELETION_DELAY = Duration.ofMinutes(1);
+
     /** Lets redactions finish, and the retention rule apply, within the test. */
     private static final String SHORT_RETENTION =
-            "compaction: {compacted_block_retention: 1m, bulk_delete_delay: 1m}";
+            "compaction: {compacted_block_retention: 1m, bulk_delete_delay: %ds}"
+                    .formatted(DELETION_DELAY.toSeconds());
+
+    private static final String OVERRIDES =
+            """
+            overrides:
+              single-tenant: {ingestion: {rate_limit_bytes: 50000000, burst_size_bytes: 50000000}}
+              "*": {compaction: {block_retention: 720h}}
+            """;
 
     private final String previousJar = System.getProperty("upgrade.from");
     private final String newJar =
@@ -84,6 +96,7 @@ final class UpgradeTest {
     private FiringAlert alert;
     private OpenRedactions redactions;
     private RetentionRule rule;
+    private ChangedRules changedRules;
     private volatile boolean sending;
 
     @BeforeEach
@@ -173,12 +186,18 @@ final class UpgradeTest {
         Consumer<byte[]> sender = request -> push(receivers, request);
         redactions = new OpenRedactions(2 * members.size(), frontend.client, sender);
         rule = new RetentionRule(frontend.client, sender);
-        Eventually.until("the rule's traces have arrived", rule::haveArrived);
+        rule.pinAfterArrival();
+        changedRules = new ChangedRules(frontend.client, sender, DELETION_DELAY);
+        changedRules.sendNext();
         alert.raise(sender);
         rule.awaitFirstExpired();
 
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
+            changedRules.sendNext();
+            if (List.of("all", "backend-scheduler").contains(member.target)) {
+                changedRules.startDelay();
+            }
             replace(member, newJar, frontend);
         }
         sending = false;
@@ -195,8 +214,10 @@ final class UpgradeTest {
             current = areIndexesCurrent();
             sent.getFirst().checkSpans(frontend.client);
             sent.getFirst().checkPages(frontend.client);
+            changedRules.check();
             System.out.println("the pages are right; indexes are current: " + current);
         } while (current.isEmpty() || current.contains(false));
+        changedRules.awaitExpired();
         rule.awaitAllExpired();
         int exactFrom = hasReplicas ? Integer.MAX_VALUE : 0;
         finish(load, frontend, exactFrom);
@@ -262,11 +283,12 @@ final class UpgradeTest {
         alert.checkContinued();
         System.out.printf(
                 "the pages are right after %s, and %d times meanwhile; the redactions are %s;"
-                        + " expired are %s; the cluster is %s%n",
+                    + " expired are %s; %d traces of changed rules are left; the cluster is %s%n",
                 member.home.getFileName(),
                 checks,
                 redactions.check(),
                 rule.check(),
+                changedRules.check(),
                 checkStatus(jar, frontend));
     }
 
@@ -318,6 +340,7 @@ final class UpgradeTest {
         redactions.awaitDone();
         Eventually.passes("all spans have arrived", () -> checkSpans(frontend, exactFrom));
         rule.check();
+        changedRules.check();
         alert.checkContinued();
     }
 
@@ -468,7 +491,9 @@ final class UpgradeTest {
                     backend_scheduler: {maintenance_interval: 10s, provider: {retention: {interval: 10s}}}
                     alertmanager: {url: "%s"}
                     storage: {trace: {backend: s3, blocklist_poll: 10s, s3: %s}}
-                    overrides: {defaults: {ingestion: {max_traces_per_user: 0}, compaction: %s}}
+                    overrides:
+                      per_tenant_override_config: HOME/overrides.yaml
+                      defaults: {ingestion: {max_traces_per_user: 0}, compaction: {trace_retention: [%s, %s]}}
                     %s
                     """
                             .formatted(
@@ -478,7 +503,9 @@ final class UpgradeTest {
                                     alert.alertmanagerUrl(),
                                     S3TestServer.yaml(s3.port(), bucket),
                                     RetentionRule.YAML,
+                                    ChangedRules.YAML,
                                     more);
+            Files.writeString(home.resolve("overrides.yaml"), OVERRIDES);
             Files.writeString(
                     home.resolve("tempo.yaml"),
                     yaml.replace("NAME", home.getFileName().toString())
