@@ -94,7 +94,7 @@ final class RetentionRule {
                 : AnyValue.newBuilder().setIntValue(amount.longValue());
     }
 
-    /** Waits until all traces are found, as they are until the rule is first applied. */
+    /** Pins one trace once all are found, as they are until the rule is first applied. */
     void pinAfterArrival() throws IOException, InterruptedException {
         Eventually.until("the rule's traces have arrived", () -> missing().isEmpty());
         assertThat(PinnedTraces.pin(frontend, Payment.PINNED.traceId(), "").statusCode())
